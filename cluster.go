@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/internal/sim/network"
@@ -316,7 +317,7 @@ func (c *Cluster) start(ctx context.Context) error {
 	defer abort(nil)
 	c.events.Tap(func(e Event) {
 		if e.Kind == event.BrokerFailed || e.Kind == event.CoordinatorFailed {
-			abort(fmt.Errorf("%s stopped after an error: %w", strings.Replace(e.Node, "-", " ", 1), e.Data["error"].(error)))
+			abort(fmt.Errorf("%s stopped after an error: %w", strings.Replace(e.Node, "-", " ", 1), payload.Of[payload.Failure](e.Data).Err))
 		}
 	})
 	err := c.becomeReady(startCtx)

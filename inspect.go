@@ -11,6 +11,7 @@ import (
 	"github.com/brokersim/brokersim/broker/groups"
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -229,7 +230,10 @@ func (c *Cluster) onceCompacted(replicas []replicaReport) bool {
 
 // recordPolicyChange sets policyChanged, for onceCompacted, when an event changes a cleanup policy.
 func (c *Cluster) recordPolicyChange(e Event) {
-	if e.Kind == event.ConfigChanged && (e.Data["name"] == "cleanup.policy" || e.Data["name"] == "log.cleanup.policy") {
+	if e.Kind != event.ConfigChanged {
+		return
+	}
+	if name := payload.Of[payload.ConfigChange](e.Data).Name; name == "cleanup.policy" || name == "log.cleanup.policy" {
 		c.policyChanged.Store(true)
 	}
 }

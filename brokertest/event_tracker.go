@@ -9,6 +9,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/check/invariant"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // An eventTracker receives every event of a cluster and keeps what the checks need. The cluster itself retains only
@@ -58,13 +59,11 @@ func (c *eventTracker) record(e brokersim.Event) {
 	defer c.mu.Unlock()
 	p := &c.eventSummary
 	var err error
-	group, _ := e.Data["group"].(string)
 	switch e.Kind {
 	case event.LeaderElected:
-		leader, _ := e.Data["leader"].(int32)
-		epoch, _ := e.Data["epoch"].(int32)
-		err = c.rules.Elected(e.Topic, e.Part, epoch, leader)
-		if u, _ := e.Data["unclean"].(bool); u {
+		election := payload.Of[payload.Election](e.Data)
+		err = c.rules.Elected(e.Topic, e.Part, election.Epoch, election.Leader)
+		if election.Unclean {
 			p.unclean[brokersim.TopicPartition{Topic: e.Topic, Partition: e.Part}] = true
 		}
 	case event.TopicCreated:
@@ -74,18 +73,18 @@ func (c *eventTracker) record(e brokersim.Event) {
 		c.rules.TopicDeleted(e.Topic)
 		maps.DeleteFunc(p.unclean, func(tp brokersim.TopicPartition, _ bool) bool { return tp.Topic == e.Topic })
 	case event.GroupGeneration, event.GroupTarget:
-		generation, _ := e.Data["generation"].(int32)
-		err = c.rules.Formed(group, generation)
-		p.formed[group] = e.Time
+		g := payload.Of[payload.Group](e.Data)
+		err = c.rules.Formed(g.ID, g.Generation)
+		p.formed[g.ID] = e.Time
 	case event.GroupMemberLeft, event.GroupMemberExpired:
-		member, _ := e.Data["member"].(string)
-		p.ended[group] = append(p.ended[group], sessionEnd{member, e.Time})
+		g := payload.Of[payload.Group](e.Data)
+		p.ended[g.ID] = append(p.ended[g.ID], sessionEnd{g.Member, e.Time})
 	case event.GroupMemberReplaced:
-		member, _ := e.Data["old"].(string)
-		p.ended[group] = append(p.ended[group], sessionEnd{member, e.Time})
+		g := payload.Of[payload.Group](e.Data)
+		p.ended[g.ID] = append(p.ended[g.ID], sessionEnd{g.Old, e.Time})
 	case event.GroupDeleted, event.GroupConverted:
 		if generationsRestart(e) {
-			c.rules.GroupDeleted(group)
+			c.rules.GroupDeleted(payload.Of[payload.Group](e.Data).ID)
 		}
 	}
 	if err != nil {
@@ -96,5 +95,5 @@ func (c *eventTracker) record(e brokersim.Event) {
 // generationsRestart reports whether a group that was deleted or converted counts its generations anew. As in Kafka, an
 // empty group that changes its type does.
 func generationsRestart(e brokersim.Event) bool {
-	return e.Kind == event.GroupDeleted || e.Data["members"] == 0
+	return e.Kind == event.GroupDeleted || payload.Of[payload.Group](e.Data).Members == 0
 }

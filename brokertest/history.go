@@ -48,8 +48,8 @@ func (c *C) History(group string) *history.Group {
 // see package history. It is checked by CheckInvariants and at the end of the test.
 func (c *C) Records() *history.Records { return &c.histories.records }
 
-// tallyProcessed tells the viewer how many records the groups have reported as processed.
-func (c *C) tallyProcessed() {
+// tally tells the viewer how many records the histories count as processed, lost and duplicated.
+func (c *C) tally() {
 	viewer := machine.TraceOf(c.Coordinator().Node(1))
 	if !viewer.On() {
 		return
@@ -57,12 +57,13 @@ func (c *C) tallyProcessed() {
 	c.histories.mu.Lock()
 	groups := slices.Collect(maps.Values(c.histories.groups))
 	c.histories.mu.Unlock()
-	total := 0
+	counts := c.histories.records.Count()
+	tally := trace.Tally{Lost: counts.Lost, Duplicated: counts.Doubled}
 	for _, g := range groups {
 		records, _ := g.CountProcessed()
-		total += records
+		tally.Processed += records
 	}
-	viewer.Add(trace.Entry{Kind: trace.Tallied, Count: int64(total)})
+	viewer.Add(trace.Entry{Kind: trace.Tallied, Tally: &tally})
 }
 
 // checkGroups adds the ended sessions to the history of each group, and returns the violations.

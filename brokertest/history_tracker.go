@@ -14,6 +14,7 @@ import (
 	"github.com/brokersim/brokersim/history"
 	"github.com/brokersim/brokersim/internal/check/sharecheck"
 	"github.com/brokersim/brokersim/internal/observe/consumption"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // A consumerTracker follows the consumers of every group from the cluster's side: their assignments, commits and
@@ -317,33 +318,33 @@ func (c *consumer) end(crash string, at time.Time) {
 func (t *consumerTracker) record(e brokersim.Event) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	text := func(key string) string { s, _ := e.Data[key].(string); return s }
 	tp := brokersim.TopicPartition{Topic: e.Topic, Partition: e.Part}
-	to, _ := e.Data["to"].(int64)
 	switch e.Kind {
 	case event.ClientKilled:
 		t.kill(e.Node, e.Time)
 	case event.GroupMemberJoined:
-		if c := t.group(text("group")).clients[consumption.Sender{Member: text("member")}]; c != nil {
+		g := payload.Of[payload.Group](e.Data)
+		if c := t.group(g.ID).clients[consumption.Sender{Member: g.Member}]; c != nil {
 			c.absent = false
 		}
 	case event.GroupMemberExpired:
-		t.remove(text("group"), text("member"), expired, e.Time)
+		g := payload.Of[payload.Group](e.Data)
+		t.remove(g.ID, g.Member, expired, e.Time)
 	case event.GroupMemberLeft, event.GroupMemberReplaced:
-		t.remove(text("group"), cmp.Or(text("old"), text("member")), "", e.Time)
+		g := payload.Of[payload.Group](e.Data)
+		t.remove(g.ID, cmp.Or(g.Old, g.Member), "", e.Time)
 	case event.GroupDeleted, event.GroupConverted:
-		if g := t.group(text("group")); generationsRestart(e) {
+		if g := t.group(payload.Of[payload.Group](e.Data).ID); generationsRestart(e) {
 			g.revokeAll()
 			g.generation = 0
 		}
 	case event.TransactionBegun, event.TransactionPrepared:
-		commit, _ := e.Data["commit"].(bool)
-		epoch, _ := e.Data["epoch"].(int16)
-		t.settle(text("id"), epoch, commit)
+		tx := payload.Of[payload.Transaction](e.Data)
+		t.settle(tx.ID, tx.Epoch, tx.Commit)
 	case event.LogStartMoved:
-		t.logs[tp] = trackedLog{max(t.logs[tp].start, to), t.logs[tp].cleaned}
+		t.logs[tp] = trackedLog{max(t.logs[tp].start, payload.Of[payload.LogChange](e.Data).To), t.logs[tp].cleaned}
 	case event.LogCompacted:
-		t.logs[tp] = trackedLog{t.logs[tp].start, max(t.logs[tp].cleaned, to)}
+		t.logs[tp] = trackedLog{t.logs[tp].start, max(t.logs[tp].cleaned, payload.Of[payload.LogChange](e.Data).To)}
 	case event.TopicDeleted:
 		t.forget(e.Topic)
 	}

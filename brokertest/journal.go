@@ -10,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // maxJournalEntries is how many events a failed or hanging test prints. Routine events of internal topics are left
@@ -67,9 +68,9 @@ func (j *journal) record(e brokersim.Event) {
 	case event.BrokerStarted, event.BrokerResumed, event.BrokerDecommissioned, event.CoordinatorStarted, event.CoordinatorResumed:
 		delete(j.problems, e.Node)
 	case event.FaultInjected:
-		j.problems[fmt.Sprint(e.Data["fault"])] = e
+		j.problems[fmt.Sprint(payload.Of[payload.Fault](e.Data).ID)] = e
 	case event.FaultHealed:
-		delete(j.problems, fmt.Sprint(e.Data["fault"]))
+		delete(j.problems, fmt.Sprint(payload.Of[payload.Fault](e.Data).ID))
 	case event.LeaderLost:
 		j.problems[fmt.Sprint(e.Topic, "/", e.Part)] = e
 	case event.LeaderElected:
@@ -79,7 +80,7 @@ func (j *journal) record(e brokersim.Event) {
 	case event.ISRGrown: // if the ISR is still too small, the next write causes a new event
 		delete(j.problems, fmt.Sprint(e.Topic, "/", e.Part, "/isr"))
 	case event.ConfigChanged:
-		if e.Data["name"] == "min.insync.replicas" {
+		if payload.Of[payload.ConfigChange](e.Data).Name == "min.insync.replicas" {
 			maps.DeleteFunc(j.problems, func(_ string, was brokersim.Event) bool {
 				return was.Kind == event.UnderMinISR && (e.Topic == "" || e.Topic == was.Topic)
 			})

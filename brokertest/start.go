@@ -123,7 +123,7 @@ func (c *C) cleanUp() {
 	if !failed && (c.tb.Failed() || len(violations) > 0) {
 		c.report.capture(c.Cluster)
 	}
-	c.tallyProcessed()
+	c.tally()
 	err := c.Close()
 	violations = append(violations, c.panics.take()...)
 	c.report.close(last, violations...)

@@ -17,6 +17,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/history"
+	"github.com/brokersim/brokersim/page"
 )
 
 // fakeTB is a TB that can fail without failing the real test.
@@ -87,6 +89,31 @@ func TestAFailedTestTellsWhatHappened(t *testing.T) {
 }
 
 // With go test -artifacts, a failed test saves a viewer page that opens at the last event before the test ended.
+func TestTally_GivesTheViewerTheCountsOfTheHistory(t *testing.T) {
+	Virtual(t, func(t *testing.T) {
+		recorder := page.New("tally")
+		c := Start(t, recorder.Option())
+		h := c.Records()
+		h.Allow(history.ErrLost, history.ErrDoubled)
+		ann, eve := h.Producer("ann"), h.Reader("eve")
+		ann.Sending("orders", "lost").Acked(0, 0)
+		ann.Sending("orders", "thrice").Acked(0, 1)
+		for offset := range int64(3) {
+			eve.Read("orders", 0, 1+offset, "thrice")
+		}
+		eve.Finished("orders")
+		c.tally()
+
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		var lines []byte
+		for _, line := range recorder.After(ctx, 0) {
+			lines = append(lines, line...)
+		}
+		require.Contains(t, string(lines), `{"label":"lost","n":1},{"label":"duplicated","n":2}`)
+	})
+}
+
 func TestFailedTest_SavesViewerPage(t *testing.T) {
 	artifacts := flag.Lookup("test.artifacts").Value
 	was := artifacts.String()

@@ -5,20 +5,18 @@ import (
 
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // addLinks adds to the events of one Raft entry the names of the client links through which the members connect.
 // If such a member expires, the event names the most recent kill of its link as a cause.
 func addLinks(events []event.Event, before, after *consumergroup.Metadata) {
 	named := map[string]bool{}
-	for i := range events {
-		for _, key := range []string{"member", "leader"} {
-			if id, ok := events[i].Data[key].(string); ok {
-				named[id] = true
-			}
-		}
+	for _, e := range events {
+		g := payload.Of[payload.Group](e.Data)
+		named[g.Member], named[g.Leader] = true, true
 	}
-	links, prefix := map[any]string{}, "/"+event.ClientNode("") // links is by member id
+	links, prefix := map[string]string{}, "/"+event.ClientNode("") // links is by member id
 	for _, group := range []*consumergroup.Metadata{before, after} {
 		if group == nil {
 			continue
@@ -31,13 +29,15 @@ func addLinks(events []event.Event, before, after *consumergroup.Metadata) {
 	}
 	for i := range events {
 		e := &events[i]
-		for idKey, linkKey := range map[string]string{"member": "link", "leader": "leader-link"} {
-			if link, ok := links[e.Data[idKey]]; ok {
-				e.Data[linkKey] = link
-			}
+		g := payload.Of[payload.Group](e.Data)
+		if link, ok := links[g.Leader]; ok {
+			e.Data["leader-link"] = link
 		}
-		if link, ok := e.Data["link"].(string); ok && e.Kind == event.GroupMemberExpired {
-			e.Because = append(e.Because, event.ProcessKey(event.ClientNode(link)))
+		if link, ok := links[g.Member]; ok {
+			e.Data["link"] = link
+			if e.Kind == event.GroupMemberExpired {
+				e.Because = append(e.Because, event.ProcessKey(event.ClientNode(link)))
+			}
 		}
 	}
 }

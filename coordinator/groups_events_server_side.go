@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // serverSideEvents returns the events for a record that changes a consumer group or a share group from old to now.
@@ -34,7 +35,7 @@ func serverSideEvents(id string, old, now *consumergroup.Metadata, change consum
 	}
 	for _, e := range events {
 		e.Data["type"] = now.Type.String()
-		id, _ := e.Data["member"].(string)
+		id := payload.Of[payload.Group](e.Data).Member
 		for _, group := range []*consumergroup.Metadata{old, now} {
 			if m, ok := group.Member(id); ok {
 				e.Data["client"] = m.ClientID

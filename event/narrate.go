@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 	"unicode"
+
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // Narrate describes in plain words what happened:
@@ -197,13 +199,19 @@ func aboutBroker(what string) func(Event) string {
 }
 
 func sessionExpired(e Event) string {
-	silent, _ := e.get("silent").(time.Duration)
+	silent := payload.Of[payload.SessionExpiry](e.Data).Silent
 	return fmt.Sprintf("broker %v was silent for %v: its session has expired", e.get("broker"), silent.Round(time.Millisecond))
+}
+
+// registersUnclean reports whether a registration says that the broker may have lost records.
+func (e Event) registersUnclean() bool {
+	_, known := e.Data["clean"]
+	return known && !payload.Of[payload.Registration](e.Data).Clean
 }
 
 func brokerRegistered(e Event) string {
 	s := fmt.Sprintf("broker %v registers, broker epoch %v", e.get("broker"), e.get("epoch"))
-	if clean, ok := e.get("clean").(bool); ok && !clean {
+	if e.registersUnclean() {
 		s += ", and may have lost records"
 	}
 	return s
@@ -211,7 +219,7 @@ func brokerRegistered(e Event) string {
 
 func brokerFenced(e Event) string {
 	s := fmt.Sprintf("broker %v is fenced: it leaves every ISR", e.get("broker"))
-	if why, ok := e.get("reason").(string); ok && why != "" {
+	if why := payload.Of[payload.Registration](e.Data).Reason; why != "" {
 		s += " (" + why + ")"
 	}
 	return s
@@ -223,10 +231,11 @@ func topicCreated(e Event) string {
 
 func leaderElected(e Event) string {
 	s := fmt.Sprintf("%s: broker %v leads, epoch %v", e.partition(), e.get("leader"), e.get("epoch"))
-	if why, ok := e.get("why").(string); ok && why != "" {
-		s += " (" + why + ")"
+	election := payload.Of[payload.Election](e.Data)
+	if election.Why != "" {
+		s += " (" + election.Why + ")"
 	}
-	if unclean, _ := e.get("unclean").(bool); unclean {
+	if election.Unclean {
 		s += ", UNCLEAN: acknowledged records may be lost"
 	}
 	if from, ok := number(e.get("from")); ok && from >= 0 && fmt.Sprint(from) != fmt.Sprint(e.get("leader")) {
@@ -277,7 +286,7 @@ func logRecovered(e Event) string {
 
 func logDamaged(e Event) string {
 	s := fmt.Sprintf("%s: damage found: %v", e.replica(), e.get("error"))
-	if stays, _ := e.get("stays").(bool); stays {
+	if payload.Of[payload.Damage](e.Data).Stays {
 		s += "; the replica stays in service because no other has better data"
 	}
 	return s
@@ -285,7 +294,7 @@ func logDamaged(e Event) string {
 
 func logTruncated(e Event) string {
 	s := fmt.Sprintf("%s: log truncated from %v to %v", e.replica(), e.get("from"), e.get("to"))
-	if why, ok := e.get("why").(string); ok && why != "" {
+	if why := payload.Of[payload.LogChange](e.Data).Why; why != "" {
 		s += " (" + why + ")"
 	}
 	return s
@@ -293,7 +302,7 @@ func logTruncated(e Event) string {
 
 func logStartMoved(e Event) string {
 	s := fmt.Sprintf("%s: log start offset moves to %v, previously %v", e.replica(), e.get("to"), e.get("from"))
-	if why, ok := e.get("why").(string); ok && why != "" {
+	if why := payload.Of[payload.LogChange](e.Data).Why; why != "" {
 		s += " (" + why + ")"
 	}
 	return s

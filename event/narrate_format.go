@@ -5,6 +5,8 @@ package event
 import (
 	"fmt"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // nodeName returns the event's node as it is written in a sentence: "broker 2" for "broker-2".
@@ -34,8 +36,8 @@ func (e Event) members() string { return e.count("members", "member", "members")
 // member returns the name of the link through which the member connects, or the member id if there is no link.
 // In a server-side group the id is random, so there the client id precedes its beginning.
 func (e Event) member() any {
-	if client, _ := e.Data["client"].(string); client != "" && e.serverSide() && e.Data["link"] == nil {
-		return fmt.Sprintf("%s-%.6s", client, e.get("member"))
+	if g := payload.Of[payload.Group](e.Data); g.Client != "" && e.serverSide() && g.Link == "" {
+		return fmt.Sprintf("%s-%.6s", g.Client, g.Member)
 	}
 	return e.linkOr("link", "member")
 }

@@ -1,9 +1,16 @@
 package event
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/brokersim/brokersim/internal/observe/payload"
+)
 
 // serverSide reports whether an event is about a group whose assignment the coordinator computes.
-func (e Event) serverSide() bool { return e.Data["type"] == "consumer" || e.Data["type"] == "share" }
+func (e Event) serverSide() bool {
+	kind := payload.Of[payload.Group](e.Data).Type
+	return kind == "consumer" || kind == "share"
+}
 
 // generation names the generation of a group's event, which a server-side group calls its epoch.
 func (e Event) generation() string {
@@ -15,7 +22,7 @@ func (e Event) generation() string {
 
 func groupRebalancing(e Event) string {
 	s := fmt.Sprintf("%s rebalances, %s is over", e.group(), e.generation())
-	if who, ok := e.get("member").(string); ok && who != "" {
+	if payload.Of[payload.Group](e.Data).Member != "" {
 		s += fmt.Sprintf(": %v %v", e.member(), e.get("why"))
 	} else if e.serverSide() {
 		s += fmt.Sprintf(": %v", e.get("why"))
@@ -53,7 +60,7 @@ func groupMemberAssigned(e Event) string {
 // byGroupType returns a rule that depends on the type of the event's group.
 func byGroupType(classic, consumer, share string) func(Event) string {
 	return func(e Event) string {
-		switch e.Data["type"] {
+		switch payload.Of[payload.Group](e.Data).Type {
 		case "consumer":
 			return consumer
 		case "share":

@@ -1,19 +1,18 @@
 package event
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/brokersim/brokersim/internal/observe/payload"
+)
 
 // transaction returns "transaction pricer-1", for example.
 func (e Event) transaction() string { return fmt.Sprintf("transaction %v", e.get("id")) }
 
-func (e Event) isTrue(key string) bool {
-	is, _ := e.Data[key].(bool)
-	return is
-}
-
 func (e Event) partitions() string { return e.count("partitions", "partition", "partitions") }
 
 func (e Event) outcome() string {
-	if e.isTrue("commit") {
+	if payload.Of[payload.Transaction](e.Data).Commit {
 		return "committed"
 	}
 	return "aborted"
@@ -24,7 +23,7 @@ func transactionBegun(e Event) string {
 }
 
 func transactionPrepared(e Event) string {
-	if e.isTrue("resumed") {
+	if payload.Of[payload.Transaction](e.Data).Resumed {
 		return fmt.Sprintf("%s was already being %s: %s resends its markers to %s", e.transaction(), e.outcome(), e.nodeName(), e.partitions())
 	}
 	return fmt.Sprintf("%s is being %s: markers go to %s", e.transaction(), e.outcome(), e.partitions())

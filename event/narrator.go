@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -40,8 +41,7 @@ func (e Event) Everyday() bool {
 	case LeaderElected, LeaderLost, ISRShrunk, ISRGrown, ELRChanged,
 		ReassignmentBegun, ReassignmentCompleted, ReassignmentCancelled, ReplicaRemoved,
 		LogRecovered, LogTruncated, LogReset, LogStartMoved, LogCompacted, EpochStarted, HWAdvanced, CaughtUp, UnderMinISR:
-		unclean, _ := e.Data["unclean"].(bool)
-		return !unclean
+		return e.Kind != LeaderElected || !payload.Of[payload.Election](e.Data).Unclean
 	}
 	return false
 }

@@ -1,6 +1,10 @@
 package event
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/brokersim/brokersim/internal/observe/payload"
+)
 
 func authenticationFailed(e Event) string {
 	line := fmt.Sprintf("client %v failed to authenticate", e.get("client"))
@@ -18,14 +22,14 @@ func accessDenied(e Event) string {
 }
 
 func aclChanged(e Event) string {
-	if e.Data["deleted"] == true {
+	if payload.Of[payload.ACLChange](e.Data).Deleted {
 		return fmt.Sprintf("ACL deleted: %v", e.get("acl"))
 	}
 	return fmt.Sprintf("ACL created: %v", e.get("acl"))
 }
 
 func credentialChanged(e Event) string {
-	if e.Data["deleted"] == true {
+	if payload.Of[payload.CredentialChange](e.Data).Deleted {
 		return fmt.Sprintf("user %v no longer has a password for %v", e.get("user"), e.get("mechanism"))
 	}
 	return fmt.Sprintf("user %v has a new password for %v", e.get("user"), e.get("mechanism"))

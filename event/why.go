@@ -3,6 +3,8 @@ package event
 import (
 	"fmt"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // Why explains the rule behind an event in one or two sentences, for a reader who is learning how a Kafka cluster
@@ -148,17 +150,16 @@ var rules = map[Kind]func(Event) string{
 }
 
 func registrationRule(e Event) string {
-	if clean, ok := e.get("clean").(bool); ok && !clean {
+	if e.registersUnclean() {
 		return "The broker cannot prove that its disk still has every record that it acknowledged, so it has to catch up before it may lead."
 	}
 	return "Each registration gets a new broker epoch. Requests from an earlier process of this broker carry an old epoch, and are ignored."
 }
 
 func electionRule(e Event) string {
-	why, _ := e.get("why").(string)
-	unclean, _ := e.get("unclean").(bool)
-	switch {
-	case unclean:
+	election := payload.Of[payload.Election](e.Data)
+	switch why := election.Why; {
+	case election.Unclean:
 		return "No live replica is known to have every committed record. This topic allows an unclean election, which favors availability."
 	case strings.HasPrefix(why, "preferred replica"):
 		return "The new leader is in sync and first in the partition's list of replicas. Preferring it keeps leaders spread over the brokers."

@@ -143,6 +143,21 @@ func TestCounts(t *testing.T) {
 	require.Zero(t, h.Count("other"))
 }
 
+func TestLost_NamesEveryLostRecordOfATopic(t *testing.T) {
+	var h history.Records
+	ann, eve := h.Producer("ann"), h.Reader("eve")
+	var want []string
+	for i := range int64(30) { // more than Broken lists
+		want = append(want, fmt.Sprintf("order-%02d", i))
+		ann.Sending("out", want[i]).Acked(0, i)
+	}
+	eve.Read("out", 0, 0, want[0])
+	require.Empty(t, h.Lost("out"), "eve may still read them")
+	eve.Finished("out")
+	require.Equal(t, want[1:], h.Lost("out"))
+	require.Empty(t, h.Lost("in"))
+}
+
 func TestBroken_TruncatesAndOmitsAllowedErrors(t *testing.T) {
 	var h history.Records
 	eve := h.Reader("eve")

@@ -116,6 +116,19 @@ func (h *Records) Count(topics ...string) Counts {
 	return c
 }
 
+// Lost returns the sorted ids of all records of a topic that are lost in the sense of [ErrLost], even if that is allowed.
+func (h *Records) Lost(topic string) (ids []string) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for r := range h.check(func(error, place, string, ...any) {}).lost {
+		if r.topic.name == topic {
+			ids = append(ids, r.id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
 func oneIf(b bool) int {
 	if b {
 		return 1

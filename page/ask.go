@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // A question is a multiple-choice question that the viewer asks in predict mode before it shows the next step.
@@ -21,7 +22,7 @@ type question struct {
 // is the cluster's state before the event, and contains everything that the user needs to answer.
 func questionFor(before state, e brokersim.Event) *question {
 	if e.Kind == event.GroupMemberLeft || e.Kind == event.GroupMemberExpired {
-		return takeoverQuestion(before, fmt.Sprint(e.Data["group"]))
+		return takeoverQuestion(before, payload.Of[payload.Group](e.Data).ID)
 	}
 	name := partition(e.Topic, e.Part)
 	if e.Part < 0 || before.at("parts", name) == nil {
@@ -29,7 +30,7 @@ func questionFor(before state, e brokersim.Event) *question {
 	}
 	switch e.Kind {
 	case event.LeaderElected, event.LeaderLost:
-		return leaderQuestion(before, name, toInt64(e.Data["leader"]))
+		return leaderQuestion(before, name, int64(payload.Of[payload.Election](e.Data).Leader))
 	case event.LogTruncated:
 		return &question{
 			Text:    fmt.Sprintf("Broker %s has records of %s that the leader does not have. What happens to them?", numberOf(e.Node), name),

@@ -10,6 +10,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/consumergroup"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -24,7 +25,7 @@ func (t *run) patchFor(e brokersim.Event) tree {
 		return patch
 	}
 	topic := t.image.TopicByName(e.Topic)
-	switch group, ofGroup := e.Data["group"].(string); {
+	switch group := payload.Of[payload.Group](e.Data).ID; {
 	case e.Kind == event.TopicCreated || e.Kind == event.TopicExtended:
 		return t.missingPartitions(topic)
 	case e.Kind == event.LeaderElected || e.Kind == event.LeaderLost:
@@ -32,7 +33,7 @@ func (t *run) patchFor(e brokersim.Event) tree {
 			p := topic.Partitions[e.Part]
 			part["isr"], part["elr"] = ids(p.ISR), ids(p.ELR)
 		}
-	case ofGroup && e.Kind != event.GroupDeleted:
+	case group != "" && e.Kind != event.GroupDeleted:
 		if meta := t.groupMetadata(group); meta != nil {
 			if changes := t.groupPatch(group, meta); changes != nil {
 				return nest(changes, "groups", group)
@@ -186,23 +187,23 @@ const memberIDSuffix = 23
 
 // withMemberNames returns an event whose narration names clients, and not member ids.
 func (t *run) withMemberNames(e brokersim.Event) brokersim.Event {
-	group, ok := e.Data["group"].(string)
-	if !ok {
+	g := payload.Of[payload.Group](e.Data)
+	if g.ID == "" {
 		return e
 	}
-	known := t.groupMetadata(group) != nil
+	known := t.groupMetadata(g.ID) != nil
+	_, hasClient := e.Data["client"] // the client id may be empty
 	e.Data = maps.Clone(e.Data)
-	for _, field := range []string{"member", "leader"} {
-		id, _ := e.Data[field].(string)
+	for field, id := range map[string]string{"member": g.Member, "leader": g.Leader} {
 		if name := t.decodedGroup.names[id]; known && name != "" {
 			e.Data[field] = name
-		} else if client, ok := e.Data["client"].(string); ok && field == "member" && e.Data["type"] != nil { // The id is random.
-			e.Data[field] = shorten(cmp.Or(client, trace.Unnamed))
+		} else if hasClient && field == "member" && g.Type != "" { // The id is random.
+			e.Data[field] = shorten(cmp.Or(g.Client, trace.Unnamed))
 		} else if len(id) > memberIDSuffix {
 			e.Data[field] = id[:len(id)-memberIDSuffix]
 		}
 	}
-	if e.Data["type"] != nil && e.Data["link"] == nil && e.Data["member"] != nil {
+	if g.Type != "" && g.Link == "" && e.Data["member"] != nil {
 		e.Data["link"] = e.Data["member"] // The narration shows this name as it is.
 	}
 	if e.Kind == event.GroupMemberReplaced {

@@ -119,7 +119,7 @@ func (t *run) groupPatches() tree {
 	return patches
 }
 
-// score returns the scoreboard: an example's own counts, or else what the brokers know.
+// score returns the scoreboard: an example's own counts, or else what the brokers and a test's histories know.
 func (t *run) score() []trace.Count {
 	tr := &t.traffic
 	if tr.score != nil {
@@ -141,7 +141,14 @@ func (t *run) score() []trace.Count {
 	if tr.processed > 0 {
 		counts = append(counts, trace.Count{Label: "processed", N: tr.processed})
 	}
-	return append(counts, trace.Count{Label: "lost", N: tr.lostCount})
+	counts = append(counts, trace.Count{Label: "lost", N: tr.lostCount})
+	if tr.duplicated > 0 {
+		counts = append(counts, trace.Count{Label: "duplicated", N: tr.duplicated})
+	}
+	if len(counts) > maxCounts {
+		counts = slices.Delete(counts, 1, 2) // "fetched" says the least
+	}
+	return counts
 }
 
 // A messageKind says what a message is. The viewer draws each kind between a certain pair of cards.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // processes maps each event that changes a process's state to the new state.
@@ -33,9 +34,10 @@ func fold(s state, e brokersim.Event) tree {
 		return s.foldProcess(e, process)
 	}
 	if as, ok := registrations[e.Kind]; ok {
-		patch := nest(string(as), "brokers", fmt.Sprint(e.Data["broker"]), "as")
+		broker := payload.Of[payload.Registration](e.Data).Broker
+		patch := nest(string(as), "brokers", key(broker), "as")
 		if e.Kind == event.BrokerFenced || e.Kind == event.BrokerUnregistered {
-			patch["parts"] = s.removeFromISRs(toInt64(e.Data["broker"]))
+			patch["parts"] = s.removeFromISRs(int64(broker))
 		}
 		return patch
 	}
@@ -43,13 +45,13 @@ func fold(s state, e brokersim.Event) tree {
 	case event.BrokerDecommissioned:
 		return s.foldDecommission(numberOf(e.Node))
 	case event.CoordinatorActive:
-		return tree{"active": numberOf(e.Node), "term": toInt64(e.Data["term"])}
+		return tree{"active": numberOf(e.Node), "term": int64(payload.Of[payload.Term](e.Data).Term)}
 	case event.FaultInjected:
-		return nest(faultOf(e), "faults", fmt.Sprint(e.Data["fault"]))
+		return nest(faultOf(e), "faults", fmt.Sprint(payload.Of[payload.Fault](e.Data).ID))
 	case event.ClientKilled:
 		return nest(true, "killed", clientOf(e.Node))
 	case event.FaultHealed:
-		return nest(nil, "faults", fmt.Sprint(e.Data["fault"]))
+		return nest(nil, "faults", fmt.Sprint(payload.Of[payload.Fault](e.Data).ID))
 	case event.TopicDeleted:
 		return s.foldDeletion(e.Topic)
 	case event.GroupRebalancing:
@@ -61,9 +63,9 @@ func fold(s state, e brokersim.Event) tree {
 	case event.TransactionBegun, event.TransactionPrepared, event.TransactionEnded:
 		return foldTransaction(e)
 	case event.TransactionalIDExpired:
-		return nest(nil, "transactions", fmt.Sprint(e.Data["id"]))
+		return nest(nil, "transactions", payload.Of[payload.Transaction](e.Data).ID)
 	case event.GroupDeleted:
-		return nest(nil, "groups", fmt.Sprint(e.Data["group"]))
+		return nest(nil, "groups", payload.Of[payload.Group](e.Data).ID)
 	}
 	name := partition(e.Topic, e.Part)
 	if e.Part < 0 || s.at("parts", name) == nil {
@@ -77,19 +79,17 @@ func fold(s state, e brokersim.Event) tree {
 
 // faultOf returns the state of the fault that an event has injected. The viewer draws it by its type and its ends.
 func faultOf(e brokersim.Event) tree {
-	fault := tree{"what": e.Data["what"], "node": e.Node, "isolates": isolates(e)}
-	for _, field := range []string{"type", "from", "to"} {
-		if value, ok := e.Data[field]; ok {
-			fault[field] = value
-		}
+	f := payload.Of[payload.Fault](e.Data)
+	fault := tree{"what": f.What, "node": e.Node, "isolates": isolates(e), "type": f.Type}
+	if f.From != nil {
+		fault["from"], fault["to"] = f.From, f.To
 	}
 	return fault
 }
 
 // isolates reports whether an event is about a fault that cuts its node off from all other nodes.
 func isolates(e brokersim.Event) bool {
-	what, _ := e.Data["what"].(string)
-	return strings.HasSuffix(what, " isolated from all other nodes")
+	return strings.HasSuffix(payload.Of[payload.Fault](e.Data).What, " isolated from all other nodes")
 }
 
 // clientOf returns the name of a client's link, "ann" for "client-ann".
@@ -145,44 +145,35 @@ func (s state) foldDeletion(topic string) tree {
 }
 
 func (s state) foldGroup(e brokersim.Event, to string) tree {
-	change := tree{"state": to, "generation": toInt64(e.Data["generation"])}
-	if members, ok := e.Data["members"]; ok {
-		change["members"] = toInt64(members)
+	g := payload.Of[payload.Group](e.Data)
+	change := tree{"state": to, "generation": int64(g.Generation)}
+	if e.Kind != event.GroupRebalancing {
+		change["members"] = int64(g.Members)
 	}
-	return nest(change, "groups", fmt.Sprint(e.Data["group"]))
+	return nest(change, "groups", g.ID)
 }
 
 func (s state) foldPartition(name string, e brokersim.Event) tree {
 	switch e.Kind {
 	case event.LeaderElected:
-		return tree{"leader": toInt64(e.Data["leader"]), "epoch": toInt64(e.Data["epoch"])}
+		election := payload.Of[payload.Election](e.Data)
+		return tree{"leader": int64(election.Leader), "epoch": int64(election.Epoch)}
 	case event.LeaderLost:
-		return tree{"leader": int64(-1), "epoch": toInt64(e.Data["epoch"])}
+		return tree{"leader": int64(-1), "epoch": int64(payload.Of[payload.Election](e.Data).Epoch)}
 	case event.ISRShrunk, event.ISRGrown:
-		isr, _ := e.Data["isr"].([]int32)
-		return tree{"isr": ids(isr)}
+		return tree{"isr": ids(payload.Of[payload.ISRChange](e.Data).ISR)}
 	case event.ReassignmentBegun, event.ReassignmentCompleted, event.ReassignmentCancelled:
 		return foldReassignment(child(s["parts"], name), e)
 	case event.ReplicaRemoved:
 		return nest(nil, "logs", numberOf(e.Node))
 	case event.ELRChanged:
-		elr, _ := e.Data["elr"].([]int32)
-		return tree{"elr": ids(elr)}
+		return tree{"elr": ids(payload.Of[payload.ELRChange](e.Data).ELR)}
 	}
 	return nil
 }
 
-// toInt64 converts an integer to int64, the type of all numbers in a state. It returns 0 for any other value.
+// toInt64 returns a number of a state, or 0 if it is missing.
 func toInt64(v any) int64 {
-	switch v := v.(type) {
-	case int:
-		return int64(v)
-	case int32:
-		return int64(v)
-	case int64:
-		return v
-	case uint64:
-		return int64(v)
-	}
-	return 0
+	n, _ := v.(int64)
+	return n
 }

@@ -5,12 +5,13 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // foldReassignment returns the patch that the start, completion or cancellation of a reassignment applies to a partition.
 func foldReassignment(part tree, e brokersim.Event) tree {
-	from, _ := e.Data["from"].([]int32)
-	to, _ := e.Data["to"].([]int32)
+	move := payload.Of[payload.Reassignment](e.Data)
+	from, to := move.From, move.To
 	if e.Kind == event.ReassignmentBegun {
 		removing := except(part["on"], ids(to))
 		return tree{"on": append(ids(to), removing...), "adding": except(ids(to), ids(from)), "removing": removing}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 )
 
@@ -71,9 +72,9 @@ func (t *run) markStep(l *line, e brokersim.Event) {
 		if l.Step = headline(e, l.Say); !t.example {
 			l.Chapter = l.Step
 		}
-	case e.Kind == event.EpochStarted && g.wanted != nil && g.wanted.part == l.Part && g.wanted.epoch == toInt64(e.Data["epoch"]):
+	case e.Kind == event.EpochStarted && g.wanted != nil && g.wanted.part == l.Part && g.wanted.epoch == int64(payload.Of[payload.EpochStart](e.Data).Epoch):
 		broker, _ := strconv.Atoi(numberOf(e.Node))
-		l.Step = fmt.Sprintf("Broker %d begins epoch %v at offset %v", broker, e.Data["epoch"], e.Data["offset"])
+		l.Step = fmt.Sprintf("Broker %d begins epoch %d at offset %d", broker, g.wanted.epoch, payload.Of[payload.EpochStart](e.Data).Offset)
 		l.Messages = []message{{Kind: metadataMessage, Part: l.Part, Broker: int32(broker)}}
 	case e.Kind == event.ISRShrunk && l.Cause == g.fenced && l.Cause != 0: // the fencing has said so
 	case e.Kind == event.TopicCreated && strings.HasPrefix(e.Topic, "__"):
@@ -95,7 +96,7 @@ func (t *run) markStep(l *line, e brokersim.Event) {
 // causeOf returns the line that is shown as the cause of an event. It is the event's own cause, with two exceptions: a
 // broker joins the ISR because it has returned, and a controlled shutdown does not follow from the broker's start.
 func (t *run) causeOf(e brokersim.Event) int {
-	joined, _ := e.Data["joined"].([]int32)
+	joined := payload.Of[payload.ISRChange](e.Data).Joined
 	switch {
 	case e.Kind == event.ISRGrown && len(joined) == 1 && t.guide.returned[int64(joined[0])] != 0:
 		return t.guide.returned[int64(joined[0])]
@@ -124,9 +125,9 @@ func (t *run) afterEvent(e brokersim.Event, name string, n int) {
 		if l.Cause != 0 {
 			g.elected[name] = n
 		}
-		why, _ := e.Data["why"].(string)
-		if l.Step != "" && g.told[l.Kind] == 1 && !strings.HasPrefix(why, "preferred") {
-			g.wanted = &wish{part: name, epoch: toInt64(e.Data["epoch"]), cause: n}
+		election := payload.Of[payload.Election](e.Data)
+		if l.Step != "" && g.told[l.Kind] == 1 && !strings.HasPrefix(election.Why, "preferred") {
+			g.wanted = &wish{part: name, epoch: int64(election.Epoch), cause: n}
 		}
 	case event.FaultInjected:
 		clear(g.returned)
@@ -142,7 +143,7 @@ func (t *run) afterEvent(e brokersim.Event, name string, n int) {
 	case event.LogStartMoved:
 		if broker, err := strconv.Atoi(numberOf(e.Node)); p != nil && err == nil {
 			log := p.log(int32(broker))
-			log.Start, log.changed = toInt64(e.Data["to"]), true
+			log.Start, log.changed = payload.Of[payload.LogChange](e.Data).To, true
 			tr.change(p, l.MS)
 		}
 	case event.ReplicaRemoved:
@@ -161,7 +162,7 @@ func (t *run) forgetRemoved(e brokersim.Event) {
 		case e.Kind == event.BrokerDecommissioned:
 			p.removeLog(numberOf(e.Node))
 		case e.Kind == event.GroupDeleted:
-			delete(p.committed, fmt.Sprint(e.Data["group"]))
+			delete(p.committed, payload.Of[payload.Group](e.Data).ID)
 		case at.Topic == e.Topic:
 			p.logs = nil
 			delete(t.traffic.parts, at)
@@ -172,61 +173,64 @@ func (t *run) forgetRemoved(e brokersim.Event) {
 
 // headline returns a short sentence for an event. narration is its usual, more detailed description.
 func headline(e brokersim.Event, narration string) string {
-	part, data := partition(e.Topic, e.Part), e.Data
-	member := cmp.Or(data["link"], data["member"])
+	part, group := partition(e.Topic, e.Part), payload.Of[payload.Group](e.Data)
+	member := cmp.Or(group.Link, group.Member)
 	switch e.Kind {
 	case event.FaultInjected:
 		if isolates(e) {
 			return capitalize(strings.Replace(e.Node, "-", " ", 1)) + " is isolated from the other nodes"
 		}
-		if what := fmt.Sprint(data["what"]); len(what) > maxHeadline && data["type"] == "latency" {
+		fault := payload.Of[payload.Fault](e.Data)
+		if len(fault.What) > maxHeadline && fault.Type == "latency" {
 			return "The network delays messages" // the line above the headline names the links
 		}
-		return fmt.Sprint("Fault: ", data["what"])
+		return "Fault: " + fault.What
 	case event.FaultHealed:
-		if what, _ := data["what"].(string); isolates(e) {
+		what := payload.Of[payload.Fault](e.Data).What
+		if isolates(e) {
 			return capitalize(strings.TrimSuffix(what, " isolated from all other nodes")) + " is reachable again"
 		}
-		return fmt.Sprint("Healed: ", data["what"])
+		return "Healed: " + what
 	case event.ClientKilled:
 		return clientOf(e.Node) + " is killed"
 	case event.BrokerFenced:
-		return fmt.Sprintf("The coordinator fences broker %v", data["broker"])
+		return fmt.Sprintf("The coordinator fences broker %v", payload.Of[payload.Registration](e.Data).Broker)
 	case event.LeaderElected:
-		if data["unclean"] == true {
-			return fmt.Sprintf("Broker %v leads %s after an unclean election", data["leader"], part)
+		election := payload.Of[payload.Election](e.Data)
+		if election.Unclean {
+			return fmt.Sprintf("Broker %v leads %s after an unclean election", election.Leader, part)
 		}
-		return fmt.Sprintf("Broker %v becomes the leader of %s", data["leader"], part)
+		return fmt.Sprintf("Broker %v becomes the leader of %s", election.Leader, part)
 	case event.LeaderLost:
 		return part + " has no leader"
 	case event.ISRShrunk:
-		return brokersText(data["left"], "leave") + " the ISR of " + part
+		return brokersText(payload.Of[payload.ISRChange](e.Data).Left, "leave") + " the ISR of " + part
 	case event.ISRGrown:
-		return brokersText(data["joined"], "join") + " the ISR of " + part
+		return brokersText(payload.Of[payload.ISRChange](e.Data).Joined, "join") + " the ISR of " + part
 	case event.LogTruncated:
-		return fmt.Sprintf("Broker %s truncates %s of %s", numberOf(e.Node), plural(toInt64(data["from"])-toInt64(data["to"]), "record"), part)
+		change := payload.Of[payload.LogChange](e.Data)
+		return fmt.Sprintf("Broker %s truncates %s of %s", numberOf(e.Node), plural(change.From-change.To, "record"), part)
 	case event.GroupMemberLeft:
-		return fmt.Sprintf("%v leaves group %v", member, data["group"])
+		return fmt.Sprintf("%v leaves group %v", member, group.ID)
 	case event.GroupMemberExpired:
-		return fmt.Sprintf("%v is removed from group %v", member, data["group"])
+		return fmt.Sprintf("%v is removed from group %v", member, group.ID)
 	case event.GroupMemberReplaced:
 		return fmt.Sprintf("%v replaces its previous process", member)
 	case event.GroupMemberRevoking:
-		return fmt.Sprintf("%v must give up %v", member, data["partitions"])
+		return fmt.Sprintf("%v must give up %v", member, group.Partitions)
 	case event.ProducerFenced:
-		return fmt.Sprintf("A new producer takes over the id %v", data["id"])
+		return fmt.Sprintf("A new producer takes over the id %v", payload.Of[payload.Transaction](e.Data).ID)
 	case event.GroupStable:
-		if data["type"] != nil {
-			return fmt.Sprintf("Every member of group %v has reached epoch %v", data["group"], data["generation"])
+		if group.Type != "" {
+			return fmt.Sprintf("Every member of group %v has reached epoch %v", group.ID, group.Generation)
 		}
-		return fmt.Sprintf("Generation %v of group %v is assigned", data["generation"], data["group"])
+		return fmt.Sprintf("Generation %v of group %v is assigned", group.Generation, group.ID)
 	}
 	return capitalize(narration)
 }
 
 // brokersText returns "Broker 1 joins" or "Brokers 1 and 2 join".
-func brokersText(list any, verb string) string {
-	brokers, _ := list.([]int32)
+func brokersText(brokers []int32, verb string) string {
 	if len(brokers) == 1 {
 		return fmt.Sprintf("Broker %d %ss", brokers[0], verb)
 	}

@@ -21,11 +21,12 @@ type traffic struct {
 	pending      map[string]map[groupPartition]commit // the offsets of open transactions, by transactional id
 	pendingCount int
 
-	fetched   int64 // distinct records
-	processed int64 // distinct records, as far as the consumers report them
-	lostCount int64
-	lost      []recordID           // the first of them
-	score     func() []trace.Count // an example's own counts; nil: see run.score
+	fetched    int64 // distinct records
+	processed  int64 // distinct records, as far as the consumers report them
+	duplicated int64 // surplus copies, according to the history of a test
+	lostCount  int64
+	lost       []recordID           // the first of them
+	score      func() []trace.Count // an example's own counts; nil: see run.score
 
 	batchOwners       []*part // the partition of each batch that is kept, oldest first
 	decoding, writing allowance
@@ -144,7 +145,9 @@ func (t *run) noteGeneral(e *trace.Entry, ms float64) {
 		}
 	case trace.Tallied:
 		tr.touch(ms)
-		tr.processed = e.Count
+		tr.processed, tr.duplicated = int64(e.Tally.Processed), int64(e.Tally.Duplicated)
+		// A history knows of a loss only if its clients have reported enough, so the replicas may have shown more.
+		tr.lostCount = max(tr.lostCount, int64(e.Tally.Lost))
 	case trace.Scored:
 		tr.touch(ms)
 		tr.score = e.Score

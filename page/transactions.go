@@ -5,6 +5,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // maxRoutineLines is how many consecutive routine events get their own line: those of two transactions. A busy
@@ -21,7 +22,8 @@ func routine(e brokersim.Event) bool {
 	case event.TransactionBegun:
 		return true
 	case event.TransactionPrepared, event.TransactionEnded:
-		return e.Data["commit"] == true && e.Data["resumed"] != true
+		tx := payload.Of[payload.Transaction](e.Data)
+		return tx.Commit && !tx.Resumed
 	}
 	return false
 }
@@ -74,8 +76,8 @@ func (t *run) endSeries() {
 
 // foldTransaction returns the patch for a step of a transaction. The event's Node is the transaction coordinator.
 func foldTransaction(e brokersim.Event) tree {
-	outcome := "Abort"
-	if e.Data["commit"] == true {
+	tx, outcome := payload.Of[payload.Transaction](e.Data), "Abort"
+	if tx.Commit {
 		outcome = "Commit"
 	}
 	state := "Ongoing"
@@ -85,7 +87,7 @@ func foldTransaction(e brokersim.Event) tree {
 	case event.TransactionEnded:
 		state = "Complete" + outcome
 	}
-	return nest(tree{"state": state, "broker": numberOf(e.Node)}, "transactions", fmt.Sprint(e.Data["id"]))
+	return nest(tree{"state": state, "broker": numberOf(e.Node)}, "transactions", tx.ID)
 }
 
 // maxPendingOffsets limits how many offsets of open transactions a run remembers.
@@ -96,11 +98,11 @@ func (t *run) followTransaction(e brokersim.Event) {
 	if e.Kind != event.TransactionEnded {
 		return
 	}
-	id, _ := e.Data["id"].(string)
-	for at, c := range t.traffic.pending[id] {
-		if t.traffic.pendingCount--; e.Data["commit"] == true {
+	tx := payload.Of[payload.Transaction](e.Data)
+	for at, c := range t.traffic.pending[tx.ID] {
+		if t.traffic.pendingCount--; tx.Commit {
 			t.commit(at.part, at.group, c.client, c.offset, t.since(e.Time))
 		}
 	}
-	delete(t.traffic.pending, id)
+	delete(t.traffic.pending, tx.ID)
 }

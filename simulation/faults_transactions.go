@@ -9,6 +9,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/internal/search/explore"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -53,8 +54,8 @@ func killBeforeMarkers(d *injection) error {
 	defer dropped.Heal()
 	d.Notef("%v, until a transaction is prepared", dropped)
 	for e := range c.Events(ctx, c.Snapshot().Seq) {
-		if id, _ := e.Data["id"].(string); e.Kind == event.TransactionPrepared {
-			b := c.TransactionCoordinator(id)
+		if e.Kind == event.TransactionPrepared {
+			b := c.TransactionCoordinator(payload.Of[payload.Transaction](e.Data).ID)
 			if b == nil {
 				return errNoTarget
 			}

@@ -7,6 +7,7 @@ import (
 	"maps"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 func compareGroupPartitions(a, b groupPartition) int {
@@ -41,8 +42,8 @@ func (r *run) recordEvents(ctx context.Context) {
 // Decided records an event about a group. It returns an error if the event
 // is inconsistent with the earlier ones.
 func (h *History) Decided(e event.Event) error {
-	group, ok := e.Data["group"].(string)
-	if !ok && e.Kind != event.Lost {
+	group := payload.Of[payload.Group](e.Data).ID
+	if group == "" && e.Kind != event.Lost {
 		return nil
 	}
 	h.mu.Lock()
@@ -69,11 +70,12 @@ func (h *History) Decided(e event.Event) error {
 }
 
 func (f *groupMetadata) apply(group string, e event.Event, at moment) error {
-	member, _ := e.Data["member"].(string)
-	f.hasEpochs = f.hasEpochs || e.Data["type"] == "consumer"
+	g := payload.Of[payload.Group](e.Data)
+	member := g.Member
+	f.hasEpochs = f.hasEpochs || g.Type == "consumer"
 	switch e.Kind {
 	case event.GroupConverted:
-		if e.Data["members"] == 0 {
+		if g.Members == 0 {
 			f.restarts++
 		}
 	case event.GroupMemberJoined:
@@ -81,16 +83,14 @@ func (f *groupMetadata) apply(group string, e event.Event, at moment) error {
 	case event.GroupMemberExpired, event.GroupMemberLeft:
 		delete(f.current, member)
 	case event.GroupMemberReplaced:
-		old, _ := e.Data["old"].(string)
-		delete(f.current, old)
-		f.next[old] = member
+		delete(f.current, g.Old)
+		f.next[g.Old] = member
 		f.join(member, at)
 		if m := f.members[f.generation]; m != nil {
 			m[member] = true
 		}
 	case event.GroupGeneration:
-		generation, _ := e.Data["generation"].(int32)
-		before := f.generation
+		generation, before := g.Generation, f.generation
 		f.generation, f.members[generation] = generation, maps.Clone(f.current)
 		if generation != before+1 && !f.gaps && !f.hasEpochs {
 			return fmt.Errorf("wrong generation: generation %d of %s follows generation %d", generation, group, before)

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -33,9 +34,9 @@ func (h *History) Starts(e event.Event) {
 	at := replica{e.Node, metadata.TopicPartition{Topic: e.Topic, Partition: e.Part}}
 	switch e.Kind {
 	case event.LogReset, event.LogStartMoved:
-		h.starts.logs[at], _ = e.Data["to"].(int64)
+		h.starts.logs[at] = payload.Of[payload.LogChange](e.Data).To
 	case event.EpochStarted:
-		epoch, _ := e.Data["epoch"].(int32)
+		epoch := payload.Of[payload.EpochStart](e.Data).Epoch
 		h.starts.led[leadership{at.partition, epoch}] = h.starts.logs[at]
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // A probe is one attempt of a user to use a privilege at a broker.
@@ -67,26 +68,27 @@ func (h *securityHistory) record(e event.Event) {
 	if h.effects == nil {
 		h.effects, h.starts = map[string]time.Time{}, map[string][]time.Time{}
 	}
-	text := func(key string) string { s, _ := e.Data[key].(string); return s }
 	switch e.Kind {
 	case event.Lost:
 		h.gaps = true
 	case event.BrokerStarted:
 		h.starts[e.Node] = append(h.starts[e.Node], e.Time)
 	case event.CredentialChanged:
-		h.changes = append(h.changes, securityChange{e.Time, text("user"), e.Data["deleted"] == false})
+		change := payload.Of[payload.CredentialChange](e.Data)
+		h.changes = append(h.changes, securityChange{e.Time, change.User, !change.Deleted})
 	case event.ACLChanged:
-		if mark, ok := strings.CutPrefix(text("acl"), "allow User:nobody read topic:"); ok {
+		change := payload.Of[payload.ACLChange](e.Data)
+		if mark, ok := strings.CutPrefix(change.ACL, "allow User:nobody read topic:"); ok {
 			h.effects[mark] = e.Time
 		} else {
-			h.changes = append(h.changes, securityChange{e.Time, text("acl"), e.Data["deleted"] == false})
+			h.changes = append(h.changes, securityChange{e.Time, change.ACL, !change.Deleted})
 		}
 	case event.ConfigChanged:
-		h.effects[text("value")] = e.Time
+		h.effects[payload.Of[payload.ConfigChange](e.Data).Value] = e.Time
 	case event.AccessDenied:
-		if text("principal") == "User:"+steadyUser {
+		if denial := payload.Of[payload.Denial](e.Data); denial.Principal == "User:"+steadyUser {
 			h.wrong = append(h.wrong, fmt.Errorf("wrong refusal: %s denied %s of %s at %s, although that user always has every right",
-				e.Node, text("request"), steadyUser, clockTime(e.Time)))
+				e.Node, denial.Request, steadyUser, clockTime(e.Time)))
 		}
 	default:
 	}

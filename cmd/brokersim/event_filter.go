@@ -7,6 +7,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/control"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // eventsUntilDone yields every event that happens before ctx ends, so that the effects of a script's last command are
@@ -29,17 +30,17 @@ func withoutPlainCommits(events iter.Seq[event.Event]) iter.Seq[event.Event] {
 	return func(yield func(event.Event) bool) {
 		resumed := map[string]bool{} // by transactional id
 		for e := range events {
-			id, _ := e.Data["id"].(string)
+			tx := payload.Of[payload.Transaction](e.Data)
 			routine := false
 			switch e.Kind {
 			case event.TransactionBegun:
 				routine = true
 			case event.TransactionPrepared:
-				resumed[id], _ = e.Data["resumed"].(bool)
-				routine = e.Data["commit"] == true && !resumed[id]
+				resumed[tx.ID] = tx.Resumed
+				routine = tx.Commit && !resumed[tx.ID]
 			case event.TransactionEnded:
-				routine = e.Data["commit"] == true && !resumed[id]
-				delete(resumed, id)
+				routine = tx.Commit && !resumed[tx.ID]
+				delete(resumed, tx.ID)
 			}
 			if !routine && !yield(e) {
 				return

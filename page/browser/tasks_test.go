@@ -170,7 +170,7 @@ func failedTestPage(t *testing.T) string {
 	viewer := machine.TraceOf(c.Coordinator().Node(1)) // brokertest reports these two entries
 	processed, _ := billing.CountProcessed()
 	viewer.Add(trace.Entry{Kind: trace.Scheduled, Text: "seed 41; kill billing-1"})
-	viewer.Add(trace.Entry{Kind: trace.Tallied, Count: int64(processed)})
+	viewer.Add(trace.Entry{Kind: trace.Tallied, Tally: &trace.Tally{Processed: processed}})
 	recorder.Fail(math.MaxUint64, broken[0])
 	name := filepath.Join(t.TempDir(), "page.html")
 	require.NoError(t, recorder.Save(name))

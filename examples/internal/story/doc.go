@@ -4,5 +4,6 @@
 //
 // The ledger relies only on what clients observe. An order counts as acknowledged when the
 // client's callback reports success, as read when a record with its id is consumed, and as a
-// duplicate when its id is seen at two offsets. The verdict follows from these observations alone.
+// duplicate when its id is seen at two offsets. The checker of package history, which users get too, derives
+// the verdict from these observations alone.
 package story

@@ -2,18 +2,21 @@ package story
 
 import (
 	"fmt"
-	"slices"
 	"sync"
 	"time"
+
+	"github.com/brokersim/brokersim/history"
 )
 
-// A Ledger records what happened to each order. It is safe for concurrent use.
+// A Ledger records what happened to each order. It reports to a history, whose checker says which orders are lost or
+// duplicated. It is safe for concurrent use.
 type Ledger struct {
-	mu        sync.Mutex
-	placed    int // orders so far
-	orders    map[string]*order
-	read      map[position]string // the order that was seen at each position, by any reader
-	conflicts int                 // how often two readers saw different orders at the same position
+	history   history.Records
+	shop      *history.Producer
+	consumers *history.Reader
+
+	mu     sync.Mutex
+	orders map[string]*order
 
 	countsWork bool // the result is the WorkVerdict
 	finished   bool
@@ -23,26 +26,20 @@ type Ledger struct {
 	recovered         time.Time      // first ack after the crash in one of them
 }
 
-// An order is the ledger's entry for one order. It is placed once and acknowledged at most once, but may be
-// read at several positions and processed several times.
+// An order is the ledger's entry for one order. It is placed once and acknowledged at most once.
 type order struct {
-	placed    time.Time
-	partition int32
-	acked     bool
-	failure   error
-	positions []position
-	processed int // how often
-}
-
-// A position is the partition and offset at which an order was seen.
-type position struct {
-	partition int32
-	offset    int64
+	send    *history.Send
+	placed  time.Time
+	acked   bool
+	failure error
+	reads   int
 }
 
 // NewLedger returns an empty ledger.
 func NewLedger() *Ledger {
-	return &Ledger{orders: map[string]*order{}, read: map[position]string{}}
+	l := &Ledger{orders: map[string]*order{}}
+	l.shop, l.consumers = l.history.Producer("shop"), l.history.Reader("the consumers")
+	return l
 }
 
 // NewWorkLedger returns an empty ledger for an example whose result is the WorkVerdict.
@@ -56,9 +53,8 @@ func NewWorkLedger() *Ledger {
 func (l *Ledger) Next() (id string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	id = fmt.Sprintf("order-%04d", l.placed)
-	l.placed++
-	l.orders[id] = &order{placed: time.Now()}
+	id = fmt.Sprintf("order-%04d", len(l.orders))
+	l.orders[id] = &order{send: l.shop.Sending(Topic, id), placed: time.Now()}
 	return id
 }
 
@@ -69,7 +65,8 @@ func (l *Ledger) Acked(id string, partition int32) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	o := l.orders[id]
-	o.acked, o.partition = true, partition
+	o.acked = true
+	o.send.Acked(partition, -1) // with acks=0 the client does not know the offset
 	if l.crash.IsZero() || !l.recovered.IsZero() || !l.crashedPartitions[partition] || o.placed.Before(l.crash) {
 		return false
 	}
@@ -84,24 +81,14 @@ func (l *Ledger) Refused(id string, err error) {
 	l.orders[id].failure = err
 }
 
-// Read notes that a reader saw an order at an offset.
+// Read notes that a consumer has read an order at an offset, or has processed it if the result is the WorkVerdict.
 func (l *Ledger) Read(id string, partition int32, offset int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	at := position{partition, offset}
-	if seen, ok := l.read[at]; ok {
-		if seen != id {
-			l.conflicts++
-		}
-		return
+	l.consumers.Read(Topic, partition, offset, id)
+	if o := l.orders[id]; o != nil { // a record may come from another run
+		o.reads++
 	}
-	l.read[at] = id
-	o := l.orders[id]
-	if o == nil { // from another run, or a record that was not placed through this ledger
-		o = &order{}
-		l.orders[id] = o
-	}
-	o.positions = append(o.positions, at)
 }
 
 // Crashed starts the clock of a failover: a broker that led these partitions is gone.
@@ -140,8 +127,8 @@ type Outcome interface {
 type Verdict struct {
 	Acked      int           // orders acknowledged
 	Read       int           // of those, how many were read
-	Lost       []string      // of those, which were not; sorted
-	Duplicates int           // orders seen at more than one offset, and offsets at which two orders were seen
+	Lost       []string      // orders that Finish found missing, or whose offset another order took; sorted
+	Duplicates int           // surplus copies of orders, at other offsets
 	Unacked    int           // orders read but never acknowledged: allowed, because the response may have been lost
 	Failover   time.Duration // from the crash to the first ack in a partition that lost its leader; 0 if there was none
 }
@@ -150,23 +137,22 @@ type Verdict struct {
 func (l *Ledger) Verdict() Verdict {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	v := Verdict{Duplicates: l.conflicts}
-	for id, o := range l.orders {
+	counts := l.history.Count(Topic)
+	v := Verdict{Duplicates: counts.Doubled}
+	if counts.Lost > 0 { // this saves the viewer, which asks often, a second check
+		v.Lost = l.history.Lost(Topic)
+	}
+	for _, o := range l.orders {
 		switch {
-		case o.acked && len(o.positions) > 0:
+		case o.acked && o.reads > 0:
 			v.Acked++
 			v.Read++
 		case o.acked:
 			v.Acked++
-			v.Lost = append(v.Lost, id)
-		case len(o.positions) > 0:
+		case o.reads > 0:
 			v.Unacked++
 		}
-		if len(o.positions) > 1 {
-			v.Duplicates++
-		}
 	}
-	slices.Sort(v.Lost)
 	if !l.recovered.IsZero() {
 		v.Failover = l.recovered.Sub(l.crash)
 	}

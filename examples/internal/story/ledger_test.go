@@ -20,6 +20,8 @@ func TestVerdictCountsWhatWasAckedAndNotRead(t *testing.T) {
 	l.Read(unacked, 0, 1)
 	l.Read(twice, 0, 2)
 	l.Read(twice, 0, 3)
+	require.Empty(t, l.Verdict().Lost, "it may still be read")
+	l.finish()
 
 	v := l.Verdict()
 	require.Equal(t, Verdict{Acked: 3, Read: 2, Lost: []string{lost}, Duplicates: 1, Unacked: 1}, v)
@@ -29,9 +31,11 @@ func TestVerdictCountsWhatWasAckedAndNotRead(t *testing.T) {
 
 func TestVerdictSeesTwoOrdersAtOneOffset(t *testing.T) {
 	l := NewLedger()
+	replaced := l.Next()
+	l.Read(replaced, 0, 7)
 	l.Read(l.Next(), 0, 7)
-	l.Read(l.Next(), 0, 7)
-	require.Equal(t, 1, l.Verdict().Duplicates)
+	require.Equal(t, []string{replaced}, l.Verdict().Lost)
+	require.False(t, l.Verdict().OK())
 }
 
 func TestLedger_FailoverEndsAtFirstAckFromNewLeader(t *testing.T) {
@@ -53,9 +57,11 @@ func TestWorkVerdictCountsWhatWasAckedAndNeverProcessed(t *testing.T) {
 		l.Acked(id, 0)
 	}
 	l.Refused(never, errors.New("timed out"))
-	for _, id := range []string{done, twice, twice, unacked} {
-		l.Processed(id)
-	}
+	l.Read(done, 0, 0)
+	l.Read(twice, 0, 1)
+	l.Read(twice, 0, 1)
+	l.Read(unacked, 0, 2)
+	l.finish()
 	v := l.WorkVerdict()
 	require.Equal(t, WorkVerdict{Orders: 3, Processed: 2, Twice: 1, Lost: []string{lost}}, v)
 	require.False(t, v.OK())

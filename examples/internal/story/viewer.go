@@ -61,18 +61,18 @@ func (l *Ledger) showIn(c *brokersim.Cluster) {
 
 // Finish notes that no more orders will be read or processed in a cluster, so the missing ones are lost.
 func (l *Ledger) Finish(c *brokersim.Cluster) {
-	l.mu.Lock()
-	l.finished = true
-	work := l.countsWork
-	l.mu.Unlock()
-	lost := l.Verdict().Lost
-	if work {
-		lost = l.WorkVerdict().Lost
-	}
-	for _, id := range lost {
+	l.finish()
+	for _, id := range l.history.Lost(Topic) {
 		tapOf(c).Add(trace.Entry{Kind: trace.Lost, Text: id})
 	}
 	l.showIn(c)
+}
+
+func (l *Ledger) finish() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.finished = true
+	l.consumers.Finished(Topic)
 }
 
 // score returns the figures of the verdict so far. An order that is not read yet is not lost, so that figure stays

@@ -1,49 +1,26 @@
 package story
 
-import (
-	"fmt"
-	"slices"
-)
-
-// Processed records that a consumer has processed an order.
-func (l *Ledger) Processed(id string) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	o := l.orders[id]
-	if o == nil { // a record that was not placed through this ledger
-		o = &order{}
-		l.orders[id] = o
-	}
-	o.processed++
-}
+import "fmt"
 
 // A WorkVerdict summarizes the ledger for examples in which consumers process orders.
 type WorkVerdict struct {
 	Orders    int      // acknowledged
 	Processed int      // of those, how many were processed
 	Twice     int      // orders processed more than once: at-least-once allows it
-	Lost      []string // acknowledged and never processed; sorted
+	Lost      []string // acknowledged and not processed before Finish; sorted
 }
 
 // WorkVerdict adds up what became of the orders that were acknowledged.
 func (l *Ledger) WorkVerdict() WorkVerdict {
+	read := l.Verdict()
+	v := WorkVerdict{Orders: read.Acked, Processed: read.Read, Lost: read.Lost}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	var v WorkVerdict
-	for id, o := range l.orders {
-		if o.processed > 1 {
+	for _, o := range l.orders {
+		if o.reads > 1 {
 			v.Twice++
 		}
-		switch {
-		case o.acked && o.processed > 0:
-			v.Orders++
-			v.Processed++
-		case o.acked:
-			v.Orders++
-			v.Lost = append(v.Lost, id)
-		}
 	}
-	slices.Sort(v.Lost)
 	return v
 }
 

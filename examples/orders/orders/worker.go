@@ -83,7 +83,7 @@ func (w *worker) work(ctx context.Context) {
 }
 
 func (w *worker) cook(r *kgo.Record) {
-	w.ledger.Processed(string(r.Key))
+	w.ledger.Read(string(r.Key), r.Partition, r.Offset)
 	story.ReportProcessed(w.cluster, w.name, r.Topic, r.Partition, r.Offset)
 }
 

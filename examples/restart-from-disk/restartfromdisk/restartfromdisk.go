@@ -20,6 +20,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/examples/internal/story"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
 // An outage is a way to take down every node at once.
@@ -148,7 +149,8 @@ func describeElection(ctx context.Context, c *brokersim.Cluster) string {
 	elected, last := "", c.Snapshot().Seq
 	for e := range c.Events(ctx, 0) {
 		if e.Kind == event.LeaderElected {
-			elected = fmt.Sprintf("started again: broker %v leads, epoch %v; %v", e.Data["leader"], e.Data["epoch"], e.Data["why"])
+			election := payload.Of[payload.Election](e.Data)
+			elected = fmt.Sprintf("started again: broker %d leads, epoch %d; %s", election.Leader, election.Epoch, election.Why)
 		}
 		if e.Seq >= last {
 			break

@@ -11,6 +11,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/internal/sim/network"
 )
@@ -42,7 +43,7 @@ func Count(t testing.TB, c *brokertest.C, kinds ...event.Kind) (n int) {
 func UncleanElections(t testing.TB, c *brokertest.C) (unclean []brokersim.Event) {
 	t.Helper()
 	for _, e := range Events(t, c) {
-		if lossy, _ := e.Data["unclean"].(bool); e.Kind == event.LeaderElected && lossy {
+		if e.Kind == event.LeaderElected && payload.Of[payload.Election](e.Data).Unclean {
 			unclean = append(unclean, e)
 		}
 	}
@@ -53,7 +54,7 @@ func UncleanElections(t testing.TB, c *brokertest.C) (unclean []brokersim.Event)
 func Registration(t testing.TB, c *brokertest.C, b *brokersim.Broker, after int64) (first brokersim.Event) {
 	t.Helper()
 	for _, e := range Events(t, c) {
-		if e.Kind == event.BrokerRegistered && e.Data["broker"] == b.ID() && e.Data["epoch"].(int64) > after {
+		if r := payload.Of[payload.Registration](e.Data); e.Kind == event.BrokerRegistered && r.Broker == b.ID() && r.Epoch > after {
 			return e
 		}
 	}

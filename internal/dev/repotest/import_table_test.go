@@ -211,4 +211,5 @@ var importableByAll = []string{
 	"internal/search/waiting",
 	"internal/base/nearest",
 	"internal/base/guard",
+	"internal/observe/payload",
 }

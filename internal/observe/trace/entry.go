@@ -41,7 +41,7 @@ const (
 	Violated                   // the example has shown a test that fails: Err
 	Scored                     // the example counts for itself from now on: Score
 	Scheduled                  // the run belongs to a fault search: Text (its seed and its faults)
-	Tallied                    // a test has ended, and its groups have reported this many records as processed: Count
+	Tallied                    // a test has ended: Tally
 	Controls                   // the state of the viewer's own clients has changed: Controls
 )
 
@@ -70,6 +70,7 @@ type Entry struct {
 	Text, Detail string
 	Score        func() []Count // called with the listener's lock held, so it must not report entries
 	Controls     *ControlState
+	Tally        *Tally
 }
 
 // A Log is the state of one replica.
@@ -86,6 +87,11 @@ type Log struct {
 type Count struct {
 	Label string `json:"label"`
 	N     int64  `json:"n"` // negative: not known yet
+}
+
+// A Tally is what the checkers of package history have counted in a test.
+type Tally struct {
+	Processed, Lost, Duplicated int
 }
 
 // A ControlState is what the toolbar of the live viewer shows.
