@@ -44,25 +44,25 @@ func newEventTracker() *eventTracker {
 }
 
 // summary returns a copy of the summary of all events so far.
-func (c *eventTracker) summary() eventSummary {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p := c.eventSummary
+func (t *eventTracker) summary() eventSummary {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := t.eventSummary
 	p.unclean, p.created, p.deleted = maps.Clone(p.unclean), maps.Clone(p.created), maps.Clone(p.deleted)
 	p.formed, p.ended, p.violations = maps.Clone(p.formed), maps.Clone(p.ended), slices.Clone(p.violations)
 	return p
 }
 
 // record checks an event and adds it to the summary.
-func (c *eventTracker) record(e brokersim.Event) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	p := &c.eventSummary
+func (t *eventTracker) record(e brokersim.Event) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	p := &t.eventSummary
 	var err error
 	switch e.Kind {
 	case event.LeaderElected:
 		election := payload.Of[payload.Election](e.Data)
-		err = c.rules.Elected(e.Topic, e.Part, election.Epoch, election.Leader)
+		err = t.rules.Elected(e.Topic, e.Part, election.Epoch, election.Leader)
 		if election.Unclean {
 			p.unclean[brokersim.TopicPartition{Topic: e.Topic, Partition: e.Part}] = true
 		}
@@ -70,11 +70,11 @@ func (c *eventTracker) record(e brokersim.Event) {
 		p.created[e.Topic] = e.Time
 	case event.TopicDeleted:
 		p.deleted[e.Topic] = true
-		c.rules.TopicDeleted(e.Topic)
+		t.rules.TopicDeleted(e.Topic)
 		maps.DeleteFunc(p.unclean, func(tp brokersim.TopicPartition, _ bool) bool { return tp.Topic == e.Topic })
 	case event.GroupGeneration, event.GroupTarget:
 		g := payload.Of[payload.Group](e.Data)
-		err = c.rules.Formed(g.ID, g.Generation)
+		err = t.rules.Formed(g.ID, g.Generation)
 		p.formed[g.ID] = e.Time
 	case event.GroupMemberLeft, event.GroupMemberExpired:
 		g := payload.Of[payload.Group](e.Data)
@@ -84,7 +84,7 @@ func (c *eventTracker) record(e brokersim.Event) {
 		p.ended[g.ID] = append(p.ended[g.ID], sessionEnd{g.Old, e.Time})
 	case event.GroupDeleted, event.GroupConverted:
 		if generationsRestart(e) {
-			c.rules.GroupDeleted(payload.Of[payload.Group](e.Data).ID)
+			t.rules.GroupDeleted(payload.Of[payload.Group](e.Data).ID)
 		}
 	}
 	if err != nil {

@@ -146,9 +146,9 @@ func TestFailedTest_SavesViewerPage(t *testing.T) {
 // starting may take no time.
 type expiredTB struct{ TB }
 
-func (h expiredTB) Context() context.Context {
-	ctx, cancel := context.WithTimeout(h.TB.Context(), 0)
-	h.Cleanup(cancel)
+func (b expiredTB) Context() context.Context {
+	ctx, cancel := context.WithTimeout(b.TB.Context(), 0)
+	b.Cleanup(cancel)
 	return ctx
 }
 

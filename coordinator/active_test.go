@@ -17,23 +17,23 @@ import (
 )
 
 // startUnfenced starts brokers and waits until they are unfenced.
-func (r *testQuorum) startUnfenced(ids ...int32) []*fakeBroker {
-	r.t.Helper()
+func (q *testQuorum) startUnfenced(ids ...int32) []*fakeBroker {
+	q.t.Helper()
 	var bs []*fakeBroker
 	for _, id := range ids {
-		bs = append(bs, r.broker(id))
+		bs = append(bs, q.broker(id))
 	}
 	for _, b := range bs {
-		r.eventually(func() bool { return b.registered().Epoch == b.epoch.Load() && !b.registered().Fenced })
+		q.eventually(func() bool { return b.registered().Epoch == b.epoch.Load() && !b.registered().Fenced })
 	}
 	return bs
 }
 
 // fencedAt returns when and why the broker was last fenced.
-func (r *testQuorum) fencedAt(id int32) (at time.Time, reason string) {
-	r.t.Helper()
-	r.eventually(func() bool {
-		for _, e := range r.eventsOfKind(event.BrokerFenced) {
+func (q *testQuorum) fencedAt(id int32) (at time.Time, reason string) {
+	q.t.Helper()
+	q.eventually(func() bool {
+		for _, e := range q.eventsOfKind(event.BrokerFenced) {
 			if e.Data["broker"] == id {
 				at, reason = e.Time, e.Data["reason"].(string)
 			}
@@ -66,19 +66,19 @@ func TestKilledBroker_FencedWithinMilliseconds(t *testing.T) {
 
 // requireCauses follows the newest event of the first kind back through its causes, which
 // must be of the other kinds.
-func (r *testQuorum) requireCauses(kinds ...event.Kind) {
-	r.t.Helper()
+func (q *testQuorum) requireCauses(kinds ...event.Kind) {
+	q.t.Helper()
 	bySeq := map[uint64]event.Event{}
 	for _, k := range kinds {
-		for _, e := range r.eventsOfKind(k) {
+		for _, e := range q.eventsOfKind(k) {
 			bySeq[e.Seq] = e
 		}
 	}
-	found := r.eventsOfKind(kinds[0])
-	require.NotEmpty(r.t, found)
+	found := q.eventsOfKind(kinds[0])
+	require.NotEmpty(q.t, found)
 	e := found[len(found)-1]
 	for _, want := range kinds {
-		require.Equal(r.t, want, e.Kind)
+		require.Equal(q.t, want, e.Kind)
 		e = bySeq[e.Cause]
 	}
 }

@@ -31,29 +31,29 @@ type realBroker struct {
 	kill   func()
 }
 
-func (r *testQuorum) realBroker(id int32) *realBroker {
+func (q *testQuorum) realBroker(id int32) *realBroker {
 	name, g := event.BrokerNode(id), gate.New()
-	h := r.net.Host(name)
+	h := q.net.Host(name)
 	h.Attach(g)
 	var listeners []broker.Listener
 	for listener, port := range map[string]int32{metadata.InternalListener: 9090, metadata.ClientListener: 9092} {
 		l, err := h.Listen(fmt.Sprintf("%s:%d", name, port), true)
-		require.NoError(r.t, err)
+		require.NoError(q.t, err)
 		listeners = append(listeners, broker.Listener{Name: listener, Listener: l, Host: name, Port: port})
 	}
 	var coordinators []string
-	for _, p := range r.peers() {
+	for _, p := range q.peers() {
 		coordinators = append(coordinators, p.RPC)
 	}
 	b, err := broker.Start(broker.Config{
 		ID: id, ClusterID: "cluster", Listeners: listeners, Dial: h.DialContext, Coordinators: coordinators,
-		FS: vfs.Gated(vfs.NewMem(uint64(id)), g), Gate: g, Observer: observer.Hooks{Events: r.events}, Config: r.config, Seed: uint64(id),
+		FS: vfs.Gated(vfs.NewMem(uint64(id)), g), Gate: g, Observer: observer.Hooks{Events: q.events}, Config: q.config, Seed: uint64(id),
 	})
-	require.NoError(r.t, err)
+	require.NoError(q.t, err)
 	client := wire.NewClient(wire.ClientConfig{Dial: func(ctx context.Context) (net.Conn, error) {
-		return r.net.Host("client").DialContext(ctx, "tcp", name+":9092")
+		return q.net.Host("client").DialContext(ctx, "tcp", name+":9092")
 	}})
-	return &realBroker{b, r.t, client, g, func() {
+	return &realBroker{b, q.t, client, g, func() {
 		client.Close()
 		g.Shut()
 		h.Kill()
@@ -90,27 +90,27 @@ func (b *realBroker) describe(kind kmsg.ConfigResourceType, name, config string)
 }
 
 // twoBrokers starts brokers 1 and 2 and creates orders on both, led by broker 1.
-func (r *testQuorum) twoBrokers() (one, two *realBroker) {
-	r.t.Helper()
-	r.startAll()
-	one, two = r.realBroker(1), r.realBroker(2)
-	r.eventually(func() bool {
-		brokers := r.active().Image().Brokers()
+func (q *testQuorum) twoBrokers() (one, two *realBroker) {
+	q.t.Helper()
+	q.startAll()
+	one, two = q.realBroker(1), q.realBroker(2)
+	q.eventually(func() bool {
+		brokers := q.active().Image().Brokers()
 		return len(brokers) == 2 && brokers[0].Active() && brokers[1].Active()
 	})
-	r.commit(state.CreateTopics{Topics: []state.NewTopic{{
+	q.commit(state.CreateTopics{Topics: []state.NewTopic{{
 		Name: "orders", ID: metadata.UUID{1}, Partitions: -1, ReplicationFactor: -1, Assignment: [][]int32{{1, 2}},
 	}}})
-	r.eventually(func() bool { return len(one.Replicas()) == 1 && one.produce() == nil })
+	q.eventually(func() bool { return len(one.Replicas()) == 1 && one.produce() == nil })
 	return one, two
 }
 
 // alter changes configs, and returns when b has applied the change.
-func (r *testQuorum) alter(b *realBroker, resource metadata.ConfigResource, changes ...metadata.ConfigChange) {
-	r.t.Helper()
-	result := r.commit(state.AlterConfigs{Resources: []metadata.ResourceChange{{ConfigResource: resource, Changes: changes}}})
-	require.NoError(r.t, result.Altered[0].Err)
-	r.eventually(func() bool { return b.Image().Offset() >= r.active().Image().Offset() })
+func (q *testQuorum) alter(b *realBroker, resource metadata.ConfigResource, changes ...metadata.ConfigChange) {
+	q.t.Helper()
+	result := q.commit(state.AlterConfigs{Resources: []metadata.ResourceChange{{ConfigResource: resource, Changes: changes}}})
+	require.NoError(q.t, result.Altered[0].Err)
+	q.eventually(func() bool { return b.Image().Offset() >= q.active().Image().Offset() })
 	synctest.Wait() // partition leaders apply their new configs on another goroutine
 }
 

@@ -40,16 +40,16 @@ type fakeBroker struct {
 }
 
 // broker starts a broker's process, which registers at once.
-func (r *testQuorum) broker(id int32) *fakeBroker {
-	b := r.newBrokerProcess(id)
+func (q *testQuorum) broker(id int32) *fakeBroker {
+	b := q.newBrokerProcess(id)
 	b.follow()
 	return b
 }
 
 var incarnations atomic.Uint32
 
-func (r *testQuorum) newBrokerProcess(id int32) *fakeBroker {
-	b := &fakeBroker{r: r, id: id, host: r.net.Host(event.BrokerNode(id)), gate: gate.New()}
+func (q *testQuorum) newBrokerProcess(id int32) *fakeBroker {
+	b := &fakeBroker{r: q, id: id, host: q.net.Host(event.BrokerNode(id)), gate: gate.New()}
 	n := incarnations.Add(1)
 	b.incarnation = metadata.UUID{byte(id), byte(n), byte(n >> 8)}
 	b.image.Store(metadata.NewImage("cluster"))
@@ -57,8 +57,8 @@ func (r *testQuorum) newBrokerProcess(id int32) *fakeBroker {
 	b.host.Attach(b.gate)
 	b.ctx, b.cancel = context.WithCancel(context.Background())
 	listener, err := b.host.Listen(fmt.Sprintf("broker-%d:9090", id), true)
-	require.NoError(r.t, err)
-	b.session, b.others = r.clients(b.host), r.clients(b.host)
+	require.NoError(q.t, err)
+	b.session, b.others = q.clients(b.host), q.clients(b.host)
 	b.wg.Go(func() {
 		for {
 			c, err := listener.Accept()
@@ -68,7 +68,7 @@ func (r *testQuorum) newBrokerProcess(id int32) *fakeBroker {
 			c.Close()
 		}
 	})
-	r.brokers = append(r.brokers, b)
+	q.brokers = append(q.brokers, b)
 	return b
 }
 

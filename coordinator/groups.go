@@ -76,12 +76,12 @@ func newGroupManager(a *activeCoordinator) *groupManager {
 
 // dispatch passes a request to its group and waits for the response. If ctx ends or this node loses leadership first,
 // the response has ErrNotCoordinator.
-func (t *groupManager) dispatch(ctx context.Context, group string, relay wire.Relay, request func(consumergroup.Token) consumergroup.Request) consumergroup.Response {
+func (gm *groupManager) dispatch(ctx context.Context, group string, relay wire.Relay, request func(consumergroup.Token) consumergroup.Request) consumergroup.Response {
 	response := make(chan consumergroup.Response, 1)
 	deposed := consumergroup.Response{Err: fmt.Errorf("group %q: %w", group, metadata.ErrNotCoordinator)}
 	select {
-	case t.in <- groupRequest{group, relay, request, response}:
-	case <-t.stopped:
+	case gm.in <- groupRequest{group, relay, request, response}:
+	case <-gm.stopped:
 		return deposed
 	case <-ctx.Done():
 		return deposed
@@ -91,7 +91,7 @@ func (t *groupManager) dispatch(ctx context.Context, group string, relay wire.Re
 		return a
 	case <-ctx.Done():
 		return deposed
-	case <-t.stopped:
+	case <-gm.stopped:
 	}
 	select { // the response may have arrived just before
 	case a := <-response:
@@ -102,82 +102,82 @@ func (t *groupManager) dispatch(ctx context.Context, group string, relay wire.Re
 }
 
 // markAlive records that a broker was alive at the given time, and wakes run if there are runners.
-func (t *groupManager) markAlive(broker int32, now time.Time) {
-	t.mu.Lock()
-	t.pendingAlive[broker] = now
-	t.mu.Unlock()
-	if t.idle.Load() {
+func (gm *groupManager) markAlive(broker int32, now time.Time) {
+	gm.mu.Lock()
+	gm.pendingAlive[broker] = now
+	gm.mu.Unlock()
+	if gm.idle.Load() {
 		return
 	}
 	select {
-	case t.wake <- struct{}{}:
+	case gm.wake <- struct{}{}:
 	default:
 	}
 }
 
 // run is the event loop that owns the runners. It returns when the term ends.
-func (t *groupManager) run() {
-	defer close(t.stopped)
+func (gm *groupManager) run() {
+	defer close(gm.stopped)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
-	im, changed := t.a.n.metadataLog.watch()
-	t.topic = im.TopicByName(metadata.OffsetsTopic)
-	t.followTopics(im, time.Now())
-	t.rebuildAll(im, time.Now())
+	im, changed := gm.a.n.metadataLog.watch()
+	gm.topic = im.TopicByName(metadata.OffsetsTopic)
+	gm.followTopics(im, time.Now())
+	gm.rebuildAll(im, time.Now())
 	for {
-		t.submit()
-		if next := t.due.earliestDeadline(); !next.IsZero() {
+		gm.submit()
+		if next := gm.due.earliestDeadline(); !next.IsZero() {
 			timer.Reset(time.Until(next))
 		}
-		t.idle.Store(len(t.runners) == 0)
+		gm.idle.Store(len(gm.runners) == 0)
 		select {
-		case r := <-t.in:
-			t.idle.Store(false)
-			t.processAlive(time.Now())
-			t.handle(r, time.Now())
-		case o := <-t.out:
-			t.inFlight--
-			t.handleOutcome(o, time.Now())
-		case <-t.wake:
-			t.processAlive(time.Now())
+		case r := <-gm.in:
+			gm.idle.Store(false)
+			gm.processAlive(time.Now())
+			gm.handle(r, time.Now())
+		case o := <-gm.out:
+			gm.inFlight--
+			gm.handleOutcome(o, time.Now())
+		case <-gm.wake:
+			gm.processAlive(time.Now())
 		case <-changed:
-			im, changed = t.a.n.metadataLog.watch()
-			t.applyImage(im, time.Now())
+			im, changed = gm.a.n.metadataLog.watch()
+			gm.applyImage(im, time.Now())
 		case <-timer.C:
-			if t.a.n.cfg.Gate.Pass() != nil {
+			if gm.a.n.cfg.Gate.Pass() != nil {
 				return
 			}
-			t.tick(time.Now())
-		case <-t.a.ctx.Done():
+			gm.tick(time.Now())
+		case <-gm.a.ctx.Done():
 			return
 		}
 	}
 }
 
 // handle passes a request to the runner of its group, if the request comes from the group coordinator.
-func (t *groupManager) handle(r groupRequest, now time.Time) {
-	im, _ := t.a.n.metadataLog.latest()
-	t.applyImage(im, now)
-	if err := t.checkRelay(r); err != nil {
+func (gm *groupManager) handle(r groupRequest, now time.Time) {
+	im, _ := gm.a.n.metadataLog.latest()
+	gm.applyImage(im, now)
+	if err := gm.checkRelay(r); err != nil {
 		r.response <- consumergroup.Response{Err: err}
 		return
 	}
-	t.recordContact(r.relay.Broker, now) // must precede the lookup, because it may remove the runner
-	m, err := t.runner(r.group, now)
+	gm.recordContact(r.relay.Broker, now) // must precede the lookup, because it may remove the runner
+	m, err := gm.runner(r.group, now)
 	if err != nil {
 		r.response <- consumergroup.Response{Err: err}
 		return
 	}
-	t.lastToken++
-	t.waiters[t.lastToken] = r.response
-	t.observe(m)
-	t.applyDecision(m, m.group.Handle(r.make(t.lastToken), now), now)
+	gm.lastToken++
+	gm.waiters[gm.lastToken] = r.response
+	gm.observe(m)
+	gm.applyDecision(m, m.group.Handle(r.make(gm.lastToken), now), now)
 }
 
 // checkRelay returns an error unless a request comes from the group coordinator, in the leader epoch that this node
 // knows. This rejects requests that a former group coordinator relays.
-func (t *groupManager) checkRelay(r groupRequest) error {
-	leader, epoch := t.groupCoordinator(r.group)
+func (gm *groupManager) checkRelay(r groupRequest) error {
+	leader, epoch := gm.groupCoordinator(r.group)
 	if r.group == "" {
 		return fmt.Errorf("%w: it is empty", metadata.ErrInvalidGroupID)
 	}
@@ -190,35 +190,35 @@ func (t *groupManager) checkRelay(r groupRequest) error {
 }
 
 // groupCoordinator returns the broker that leads the group's partition of __consumer_offsets, and its leader epoch.
-func (t *groupManager) groupCoordinator(group string) (id, epoch int32) {
-	if t.topic == nil || len(t.topic.Partitions) == 0 {
+func (gm *groupManager) groupCoordinator(group string) (id, epoch int32) {
+	if gm.topic == nil || len(gm.topic.Partitions) == 0 {
 		return metadata.NoLeader, 0
 	}
-	p := t.topic.Partitions[metadata.GroupPartition(group, len(t.topic.Partitions))]
+	p := gm.topic.Partitions[metadata.GroupPartition(group, len(gm.topic.Partitions))]
 	return p.Leader, p.LeaderEpoch
 }
 
 // applyDecision executes a decision of a group's state machine: it sends the responses, queues the proposal and
 // schedules the next deadline.
-func (t *groupManager) applyDecision(m *groupRunner, d consumergroup.Decision, now time.Time) {
-	t.sendResponses(d.Answers)
+func (gm *groupManager) applyDecision(m *groupRunner, d consumergroup.Decision, now time.Time) {
+	gm.sendResponses(d.Answers)
 	if len(d.Propose) > 0 {
 		m.proposing = true
-		im, _ := t.a.n.metadataLog.latest()
-		t.queue = append(t.queue, m.proposal(im, d.Propose))
+		im, _ := gm.a.n.metadataLog.latest()
+		gm.queue = append(gm.queue, m.proposal(im, d.Propose))
 	}
-	t.due.set(m, d.Next)
-	delete(t.overdue, m)
+	gm.due.set(m, d.Next)
+	delete(gm.overdue, m)
 	if !m.proposing && d.Next.IsZero() {
 		// No request is waiting and no deadline is pending, so the runner can be rebuilt from the group metadata.
-		delete(t.runners, m.id)
+		delete(gm.runners, m.id)
 	}
 }
 
-func (t *groupManager) sendResponses(responses []consumergroup.Response) {
+func (gm *groupManager) sendResponses(responses []consumergroup.Response) {
 	for _, a := range responses {
-		if w := t.waiters[a.To]; w != nil {
-			delete(t.waiters, a.To)
+		if w := gm.waiters[a.To]; w != nil {
+			delete(gm.waiters, a.To)
 			w <- a
 		}
 	}
@@ -226,40 +226,40 @@ func (t *groupManager) sendResponses(responses []consumergroup.Response) {
 
 // handleOutcome reports the result of a proposal to its runner. If the compare-and-set failed or the outcome is
 // unknown, the runner is dropped and rebuilt from the committed group metadata.
-func (t *groupManager) handleOutcome(o outcome, now time.Time) {
+func (gm *groupManager) handleOutcome(o outcome, now time.Time) {
 	m := o.m
 	m.proposing = false
 	switch {
 	case o.err == nil:
-		t.observe(m)
-		t.applyDecision(m, m.group.Committed(o.offset, now), now)
+		gm.observe(m)
+		gm.applyDecision(m, m.group.Committed(o.offset, now), now)
 	case errors.Is(o.err, metadata.ErrInvalidUpdateVersion), errors.Is(o.err, metadata.ErrNotController):
-		t.a.n.logger.Warn("rebuilding a group from its committed metadata", "group", m.id, "error", o.err)
-		t.drop(m)
-		im, _ := t.a.n.metadataLog.latest()
-		t.rebuild(im, m.id, now)
+		gm.a.n.logger.Warn("rebuilding a group from its committed metadata", "group", m.id, "error", o.err)
+		gm.drop(m)
+		im, _ := gm.a.n.metadataLog.latest()
+		gm.rebuild(im, m.id, now)
 	default:
-		t.a.n.logger.Error("a group change was rejected", "group", m.id, "error", o.err)
-		t.applyDecision(m, m.group.Failed(fmt.Errorf("%w: %w", metadata.ErrUnknownServer, o.err), now), now)
+		gm.a.n.logger.Error("a group change was rejected", "group", m.id, "error", o.err)
+		gm.applyDecision(m, m.group.Failed(fmt.Errorf("%w: %w", metadata.ErrUnknownServer, o.err), now), now)
 	}
 }
 
 // tick fires the deadlines that have passed, for groups whose group coordinator has been heard from since the
 // deadline. While a broker is silent, this node cannot know whether members have sent it anything. So for the other
 // groups tick probes the group coordinator, which delays their deadlines by one round trip.
-func (t *groupManager) tick(now time.Time) {
+func (gm *groupManager) tick(now time.Time) {
 	for {
-		next := t.due.earliestDeadline()
+		next := gm.due.earliestDeadline()
 		if next.IsZero() || now.Before(next) {
 			return
 		}
-		m := heap.Pop(&t.due).(*groupRunner)
-		leader, _ := t.groupCoordinator(m.id)
-		if t.lastContact[leader].Before(m.next) {
-			t.overdue[m] = true
-			t.probe(leader)
+		m := heap.Pop(&gm.due).(*groupRunner)
+		leader, _ := gm.groupCoordinator(m.id)
+		if gm.lastContact[leader].Before(m.next) {
+			gm.overdue[m] = true
+			gm.probe(leader)
 			continue
 		}
-		t.applyDecision(m, m.group.Tick(now), now)
+		gm.applyDecision(m, m.group.Tick(now), now)
 	}
 }

@@ -9,34 +9,34 @@ import (
 // probe checks now whether a broker is alive, so that a deadline need not wait for the broker's next heartbeat. It
 // ends the broker's long poll of the metadata log, and a live broker fetches again immediately. It is called only
 // after a deadline has passed, so it adds no traffic otherwise.
-func (t *groupManager) probe(broker int32) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.probes[broker] == nil {
-		t.probes[broker] = make(chan struct{})
+func (gm *groupManager) probe(broker int32) {
+	gm.mu.Lock()
+	defer gm.mu.Unlock()
+	if gm.probes[broker] == nil {
+		gm.probes[broker] = make(chan struct{})
 	}
-	if !isClosed(t.probes[broker]) {
-		close(t.probes[broker])
+	if !isClosed(gm.probes[broker]) {
+		close(gm.probes[broker])
 	}
 }
 
 // recordFetch records that a broker fetched the metadata log. If the broker was probed, the fetch marks it as alive.
 // The next probe closes the returned channel.
-func (t *groupManager) recordFetch(broker int32) (probe <-chan struct{}) {
-	im, _ := t.a.n.metadataLog.latest()
+func (gm *groupManager) recordFetch(broker int32) (probe <-chan struct{}) {
+	im, _ := gm.a.n.metadataLog.latest()
 	if _, registered := im.Broker(broker); !registered {
 		return nil
 	}
-	t.mu.Lock()
-	c := t.probes[broker]
+	gm.mu.Lock()
+	c := gm.probes[broker]
 	probed := isClosed(c)
 	if c == nil || probed {
 		c = make(chan struct{})
-		t.probes[broker] = c
+		gm.probes[broker] = c
 	}
-	t.mu.Unlock()
+	gm.mu.Unlock()
 	if probed {
-		t.markAlive(broker, time.Now())
+		gm.markAlive(broker, time.Now())
 	}
 	return c
 }
@@ -52,48 +52,48 @@ func isClosed(c <-chan struct{}) bool {
 
 // processAlive processes the liveness signals that markAlive has collected, and then fires the deadlines that are
 // due.
-func (t *groupManager) processAlive(now time.Time) {
-	t.mu.Lock()
-	pendingAlive := t.pendingAlive
-	t.pendingAlive = map[int32]time.Time{}
-	t.mu.Unlock()
+func (gm *groupManager) processAlive(now time.Time) {
+	gm.mu.Lock()
+	pendingAlive := gm.pendingAlive
+	gm.pendingAlive = map[int32]time.Time{}
+	gm.mu.Unlock()
 	for broker, at := range pendingAlive {
-		t.recordContact(broker, at)
+		gm.recordContact(broker, at)
 	}
-	t.tick(now)
+	gm.tick(now)
 }
 
 // recordContact records that a broker was alive at the given time. Passed deadlines that were waiting for contact
 // with this broker fire now, unless extendDeadlines has postponed them.
-func (t *groupManager) recordContact(broker int32, at time.Time) {
-	before, known := t.lastContact[broker]
+func (gm *groupManager) recordContact(broker int32, at time.Time) {
+	before, known := gm.lastContact[broker]
 	if known && !before.Before(at) {
 		return
 	}
-	t.lastContact[broker] = at
+	gm.lastContact[broker] = at
 	if known {
-		t.extendDeadlines(broker, before, at)
+		gm.extendDeadlines(broker, before, at)
 	}
-	for m := range t.overdue {
-		if leader, _ := t.groupCoordinator(m.id); leader == broker {
-			t.applyDecision(m, m.group.Tick(at), at)
+	for m := range gm.overdue {
+		if leader, _ := gm.groupCoordinator(m.id); leader == broker {
+			gm.applyDecision(m, m.group.Tick(at), at)
 		}
 	}
 }
 
 // extendDeadlines postpones the deadlines of a broker's groups after the broker was silent, because the heartbeats of
 // their members could not reach this node during that time either.
-func (t *groupManager) extendDeadlines(broker int32, since, now time.Time) {
-	every := t.a.n.cfg.Broker.HeartbeatInterval
+func (gm *groupManager) extendDeadlines(broker int32, since, now time.Time) {
+	every := gm.a.n.cfg.Broker.HeartbeatInterval
 	silent := now.Sub(since)
 	if silent <= every {
 		return
 	}
-	for _, m := range t.runners {
+	for _, m := range gm.runners {
 		excused := excusedSilence(silent, every, m.next, now)
-		if leader, _ := t.groupCoordinator(m.id); excused > 0 && leader == broker {
+		if leader, _ := gm.groupCoordinator(m.id); excused > 0 && leader == broker {
 			m.group.Freeze(now.Add(-excused))
-			t.applyDecision(m, m.group.Thaw(now), now)
+			gm.applyDecision(m, m.group.Thaw(now), now)
 		}
 	}
 }
@@ -117,22 +117,22 @@ func excusedSilence(silent, every time.Duration, next, now time.Time) time.Durat
 }
 
 // applyImage notifies the runners whose topics, group coordinator or leader epoch may have changed in the new image.
-func (t *groupManager) applyImage(im *metadata.Image, now time.Time) {
-	t.followTopics(im, now)
+func (gm *groupManager) applyImage(im *metadata.Image, now time.Time) {
+	gm.followTopics(im, now)
 	topic := im.TopicByName(metadata.OffsetsTopic)
-	if topic == t.topic {
+	if topic == gm.topic {
 		return
 	}
-	before := t.topic
-	t.topic = topic
-	for _, m := range t.runners {
+	before := gm.topic
+	gm.topic = topic
+	for _, m := range gm.runners {
 		if !sameLeadership(before, topic, m.id) {
-			t.applyDecision(m, m.group.Moved(now), now)
+			gm.applyDecision(m, m.group.Moved(now), now)
 		}
 	}
 	for _, b := range im.Brokers() {
-		if _, known := t.lastContact[b.ID]; !known {
-			t.lastContact[b.ID] = now
+		if _, known := gm.lastContact[b.ID]; !known {
+			gm.lastContact[b.ID] = now
 		}
 	}
 }

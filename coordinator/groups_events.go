@@ -22,25 +22,25 @@ type cachedGroup struct {
 
 // events returns the events for the group changes among the deltas of one entry. Records that cannot be decoded
 // produce no events.
-func (t *groupEventSource) events(before *metadata.Image, offset int64, deltas []metadata.Delta) []event.Event {
+func (s *groupEventSource) events(before *metadata.Image, offset int64, deltas []metadata.Delta) []event.Event {
 	var events []event.Event
 	for _, d := range deltas {
 		if c, ok := d.(metadata.GroupChanged); ok {
-			events = append(events, t.eventsOfChange(before, offset, c)...)
+			events = append(events, s.eventsOfChange(before, offset, c)...)
 		}
 	}
 	return events
 }
 
-func (t *groupEventSource) eventsOfChange(before *metadata.Image, offset int64, c metadata.GroupChanged) []event.Event {
-	groupMetadata := t.metadataBeforeEntry(before, c.ID)
+func (s *groupEventSource) eventsOfChange(before *metadata.Image, offset int64, c metadata.GroupChanged) []event.Event {
+	groupMetadata := s.metadataBeforeEntry(before, c.ID)
 	if c.Whole && len(c.Facts) == 0 {
-		delete(t.known, c.ID)
+		delete(s.known, c.ID)
 		return []event.Event{groupEvent(event.GroupDeleted, c.ID, nil)}
 	}
 	changes, err := consumergroup.DecodeRecords(c.Facts)
 	if err != nil {
-		delete(t.known, c.ID)
+		delete(s.known, c.ID)
 		return nil
 	}
 	var events []event.Event
@@ -53,10 +53,10 @@ func (t *groupEventSource) eventsOfChange(before *metadata.Image, offset int64, 
 	if len(events) > 0 {
 		addLinks(events, first, groupMetadata)
 	}
-	if t.known == nil {
-		t.known = map[string]cachedGroup{}
+	if s.known == nil {
+		s.known = map[string]cachedGroup{}
 	}
-	t.known[c.ID] = cachedGroup{groupMetadata, offset}
+	s.known[c.ID] = cachedGroup{groupMetadata, offset}
 	return events
 }
 
@@ -86,9 +86,9 @@ func excerpt(f *consumergroup.Metadata, changes ...consumergroup.Record) *consum
 }
 
 // metadataBeforeEntry returns a group's metadata as it was before the current entry.
-func (t *groupEventSource) metadataBeforeEntry(im *metadata.Image, id string) *consumergroup.Metadata {
+func (s *groupEventSource) metadataBeforeEntry(im *metadata.Image, id string) *consumergroup.Metadata {
 	g, ok := im.Group(id)
-	if k := t.known[id]; ok && k.offset == g.Offset {
+	if k := s.known[id]; ok && k.offset == g.Offset {
 		return k.groupMetadata
 	}
 	groupMetadata, err := consumergroup.MetadataOf(g)

@@ -26,11 +26,11 @@ type subscriber struct {
 }
 
 // noteSubscriber records who has sent a heartbeat. Only the event loop may call it, while the group has a runner.
-func (t *groupManager) noteSubscriber(h heartbeat.Request, client acl.Client) {
-	if t.a.n.cfg.Authorizer == nil || h.Type != consumergroup.ConsumerGroup || h.Sequence == 0 || h.Epoch < 0 {
+func (gm *groupManager) noteSubscriber(h heartbeat.Request, client acl.Client) {
+	if gm.a.n.cfg.Authorizer == nil || h.Type != consumergroup.ConsumerGroup || h.Sequence == 0 || h.Epoch < 0 {
 		return
 	}
-	m := t.runners[h.Group]
+	m := gm.runners[h.Group]
 	committed, _ := m.group.Facts()
 	regexOf := func(id string) string {
 		if member, ok := committed.Member(id); ok && member.ServerSide != nil {
@@ -55,7 +55,7 @@ func (t *groupManager) noteSubscriber(h heartbeat.Request, client acl.Client) {
 	s.byRegex[regex] = sender
 	if !known || current.client != client {
 		s.changes++
-		t.observe(m)
+		gm.observe(m)
 	}
 }
 
@@ -63,8 +63,8 @@ func (t *groupManager) noteSubscriber(h heartbeat.Request, client acl.Client) {
 const spareSubscribers = 64
 
 // withRights adds the rights of a group's subscribers to what the group knows about the cluster.
-func (t *groupManager) withRights(m *groupRunner, c consumergroup.Cluster) consumergroup.Cluster {
-	authorizer, im := t.a.n.cfg.Authorizer, c.Image
+func (gm *groupManager) withRights(m *groupRunner, c consumergroup.Cluster) consumergroup.Cluster {
+	authorizer, im := gm.a.n.cfg.Authorizer, c.Image
 	if authorizer == nil {
 		return c
 	}

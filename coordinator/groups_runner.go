@@ -34,109 +34,109 @@ type outcome struct {
 }
 
 // groupExists reports whether the group exists according to the metadata that the runner has seen.
-func (m *groupRunner) groupExists() bool {
-	groupMetadata, _ := m.group.Facts()
+func (r *groupRunner) groupExists() bool {
+	groupMetadata, _ := r.group.Facts()
 	return groupMetadata != nil
 }
 
 // rebuildAll creates the runners of the groups that have members.
-func (t *groupManager) rebuildAll(im *metadata.Image, now time.Time) {
+func (gm *groupManager) rebuildAll(im *metadata.Image, now time.Time) {
 	for _, b := range im.Brokers() {
-		t.lastContact[b.ID] = now
+		gm.lastContact[b.ID] = now
 	}
 	for _, id := range im.GroupIDs() {
-		t.rebuild(im, id, now)
+		gm.rebuild(im, id, now)
 	}
 }
 
 // rebuild creates a group's runner from its committed metadata, unless the runner would have nothing to do.
-func (t *groupManager) rebuild(im *metadata.Image, id string, now time.Time) {
-	if _, err := t.build(im, id, now); err != nil {
-		t.a.n.logger.Error("a group cannot be rebuilt", "group", id, "error", err)
+func (gm *groupManager) rebuild(im *metadata.Image, id string, now time.Time) {
+	if _, err := gm.build(im, id, now); err != nil {
+		gm.a.n.logger.Error("a group cannot be rebuilt", "group", id, "error", err)
 	}
 }
 
-func (t *groupManager) build(im *metadata.Image, id string, now time.Time) (*groupRunner, error) {
+func (gm *groupManager) build(im *metadata.Image, id string, now time.Time) (*groupRunner, error) {
 	kept, _ := im.Group(id)
 	groupMetadata, err := consumergroup.MetadataOf(kept)
 	if err != nil {
 		return nil, err
 	}
-	g, d := consumergroup.Rebuild(id, t.config, groupMetadata, kept.Offset, now)
+	g, d := consumergroup.Rebuild(id, gm.config, groupMetadata, kept.Offset, now)
 	m := &groupRunner{id: id, group: g, index: -1}
-	t.runners[id] = m
-	if t.observe(m); m.serverSide() { // Its topics may have changed while it had no runner.
+	gm.runners[id] = m
+	if gm.observe(m); m.serverSide() { // Its topics may have changed while it had no runner.
 		d = g.Tick(now)
 	}
-	t.applyDecision(m, d, now)
+	gm.applyDecision(m, d, now)
 	return m, nil
 }
 
 // serverSide reports whether the committed group is a consumer group or a share group.
-func (m *groupRunner) serverSide() bool {
-	groupMetadata, _ := m.group.Facts()
+func (r *groupRunner) serverSide() bool {
+	groupMetadata, _ := r.group.Facts()
 	return groupMetadata != nil && groupMetadata.Type != consumergroup.ClassicGroup
 }
 
 // observe gives a runner's group the current topics and configs.
-func (t *groupManager) observe(m *groupRunner) {
-	m.group.Observe(t.withRights(m, consumergroup.Cluster{Image: t.image, TopicsVersion: t.topicsVersion, Config: t.brokerConfig.Group(t.image, m.id), Topics: &t.topics}))
+func (gm *groupManager) observe(m *groupRunner) {
+	m.group.Observe(gm.withRights(m, consumergroup.Cluster{Image: gm.image, TopicsVersion: gm.topicsVersion, Config: gm.brokerConfig.Group(gm.image, m.id), Topics: &gm.topics}))
 }
 
 // followTopics makes im the current image. If its topics have changed, the server-side groups check their
 // subscriptions. A group whose timeout waits for its group coordinator does so with its next event.
-func (t *groupManager) followTopics(im *metadata.Image, now time.Time) {
-	before := t.topicsVersion
-	t.image, t.brokerConfig, t.topicsVersion = im, t.brokerConfig.In(im, metadata.AnyBroker), t.a.n.metadataLog.topicsVersion(im)
-	if t.topicsVersion == before {
+func (gm *groupManager) followTopics(im *metadata.Image, now time.Time) {
+	before := gm.topicsVersion
+	gm.image, gm.brokerConfig, gm.topicsVersion = im, gm.brokerConfig.In(im, metadata.AnyBroker), gm.a.n.metadataLog.topicsVersion(im)
+	if gm.topicsVersion == before {
 		return
 	}
-	for _, m := range t.runners {
-		if t.observe(m); m.serverSide() && !m.proposing && now.Before(m.next) {
-			t.applyDecision(m, m.group.Tick(now), now)
+	for _, m := range gm.runners {
+		if gm.observe(m); m.serverSide() && !m.proposing && now.Before(m.next) {
+			gm.applyDecision(m, m.group.Tick(now), now)
 		}
 	}
 }
 
 // drop removes a runner that has missed metadata records of its group. Its waiting requests fail with
 // ErrNotCoordinator, so that the clients retry.
-func (t *groupManager) drop(m *groupRunner) {
-	t.sendResponses(m.group.Close(metadata.ErrNotCoordinator))
-	t.due.set(m, time.Time{})
-	delete(t.overdue, m)
-	delete(t.runners, m.id)
+func (gm *groupManager) drop(m *groupRunner) {
+	gm.sendResponses(m.group.Close(metadata.ErrNotCoordinator))
+	gm.due.set(m, time.Time{})
+	delete(gm.overdue, m)
+	delete(gm.runners, m.id)
 }
 
 // runner returns a group's runner, and creates it if necessary. A runner whose group was deleted is replaced.
-func (t *groupManager) runner(id string, now time.Time) (*groupRunner, error) {
-	im, _ := t.a.n.metadataLog.latest()
-	if m := t.runners[id]; m != nil {
+func (gm *groupManager) runner(id string, now time.Time) (*groupRunner, error) {
+	im, _ := gm.a.n.metadataLog.latest()
+	if m := gm.runners[id]; m != nil {
 		if _, exists := im.Group(id); exists || m.proposing || !m.groupExists() {
 			return m, nil
 		}
-		t.drop(m)
+		gm.drop(m)
 	}
-	m, err := t.build(im, id, now)
+	m, err := gm.build(im, id, now)
 	if err != nil {
 		return nil, err
 	}
-	t.runners[id] = m // build removes an idle runner, but a request is about to use this one
+	gm.runners[id] = m // build removes an idle runner, but a request is about to use this one
 	return m, nil
 }
 
 // proposal builds the command for the changes that the runner has decided on in im. From time to time the command replaces
 // the complete group metadata, which limits the bytes kept for the group.
-func (m *groupRunner) proposal(im *metadata.Image, changes []consumergroup.Record) proposal {
-	before, offset := m.group.Facts()
-	c := state.ChangeGroup{ID: m.id, Presumes: offset, Facts: consumergroup.AppendRecords(nil, changes)}
+func (r *groupRunner) proposal(im *metadata.Image, changes []consumergroup.Record) proposal {
+	before, offset := r.group.Facts()
+	c := state.ChangeGroup{ID: r.id, Presumes: offset, Facts: consumergroup.AppendRecords(nil, changes)}
 	if before == nil {
 		c.Presumes = 0
 	}
-	c.ManyChanges = m.serverSide()
+	c.ManyChanges = r.serverSide()
 	snapshot := func() []consumergroup.Record {
 		return consumergroup.SnapshotRecords(consumergroup.Replay(before, changes...))
 	}
-	kept, _ := im.Group(m.id)
+	kept, _ := im.Group(r.id)
 	last := changes[len(changes)-1]
 	_, formed := last.(consumergroup.GenerationFormed)
 	switch {
@@ -149,23 +149,23 @@ func (m *groupRunner) proposal(im *metadata.Image, changes []consumergroup.Recor
 	if len(c.Facts) > metadata.MaxGroupRecordBytes { // the complete metadata always fits, but may not fit together with the changes
 		c.Whole, c.Facts = true, consumergroup.AppendRecords(nil, snapshot())
 	}
-	return proposal{m, c}
+	return proposal{r, c}
 }
 
 // smallGroup is the size, in bytes, up to which a group need not be replaced as a whole.
 const smallGroup = 16 << 10
 
 // submit hands waiting proposals to Raft, a limited number at a time.
-func (t *groupManager) submit() {
-	for len(t.queue) > 0 && t.inFlight < maxGroupCommands {
-		p := t.queue[0]
-		t.queue = t.queue[1:]
-		t.inFlight++
-		t.a.spawn(func() {
-			r, err := t.a.n.propose(t.a.ctx, p.command)
+func (gm *groupManager) submit() {
+	for len(gm.queue) > 0 && gm.inFlight < maxGroupCommands {
+		p := gm.queue[0]
+		gm.queue = gm.queue[1:]
+		gm.inFlight++
+		gm.a.spawn(func() {
+			r, err := gm.a.n.propose(gm.a.ctx, p.command)
 			select {
-			case t.out <- outcome{p.m, r.GroupOffset, err}:
-			case <-t.stopped:
+			case gm.out <- outcome{p.m, r.GroupOffset, err}:
+			case <-gm.stopped:
 			}
 		})
 	}

@@ -45,14 +45,14 @@ func withGroupBrokersOn(t *testing.T, nodes int32, test func(r *testQuorum, bs [
 	}, kv...)
 }
 
-func (r *testQuorum) offsetsLeader() int32 {
-	return r.active().Image().TopicByName(metadata.OffsetsTopic).Partitions[0].Leader
+func (q *testQuorum) offsetsLeader() int32 {
+	return q.active().Image().TopicByName(metadata.OffsetsTopic).Partitions[0].Leader
 }
 
-func (r *testQuorum) groupMetadata(id string) *consumergroup.Metadata {
-	g, _ := r.active().Image().Group(id)
+func (q *testQuorum) groupMetadata(id string) *consumergroup.Metadata {
+	g, _ := q.active().Image().Group(id)
 	groupMetadata, err := consumergroup.MetadataOf(g)
-	require.NoError(r.t, err)
+	require.NoError(q.t, err)
 	return groupMetadata
 }
 

@@ -52,75 +52,75 @@ func newMetadataLog(im *metadata.Image) *metadataLog {
 }
 
 // publish appends a change and wakes the waiting readers.
-func (h *metadataLog) publish(im *metadata.Image, term int32, offset int64, batch []byte) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.image = im
-	h.entries = append(h.entries, entry{offset, batch})
-	h.bytes += len(batch)
-	h.newest, h.term = offset, term
-	h.trimLocked()
-	h.wakeLocked()
+func (l *metadataLog) publish(im *metadata.Image, term int32, offset int64, batch []byte) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.image = im
+	l.entries = append(l.entries, entry{offset, batch})
+	l.bytes += len(batch)
+	l.newest, l.term = offset, term
+	l.trimLocked()
+	l.wakeLocked()
 }
 
-func (h *metadataLog) trimLocked() {
-	n := max(len(h.entries)-metadataLogEntries, 0)
-	for _, e := range h.entries[:n] {
-		h.bytes -= len(e.batch)
+func (l *metadataLog) trimLocked() {
+	n := max(len(l.entries)-metadataLogEntries, 0)
+	for _, e := range l.entries[:n] {
+		l.bytes -= len(e.batch)
 	}
-	for n < len(h.entries)-1 && h.bytes > metadataLogBytes {
-		h.bytes -= len(h.entries[n].batch)
+	for n < len(l.entries)-1 && l.bytes > metadataLogBytes {
+		l.bytes -= len(l.entries[n].batch)
 		n++
 	}
 	if n == 0 {
 		return
 	}
-	h.first = h.entries[n-1].offset + 1
-	clear(h.entries[:n])
-	h.entries = h.entries[n:] // append moves the slice to a new array from time to time
+	l.first = l.entries[n-1].offset + 1
+	clear(l.entries[:n])
+	l.entries = l.entries[n:] // append moves the slice to a new array from time to time
 }
 
 // reset discards all entries and restarts the log from an image that was restored from a snapshot.
-func (h *metadataLog) reset(im *metadata.Image, term int32) {
-	h.mu.Lock()
-	h.image, h.entries, h.bytes = im, nil, 0
-	h.first, h.newest, h.term = im.Offset()+1, im.Offset(), term
-	h.wakeLocked()
-	h.mu.Unlock()
-	h.snapMu.Lock()
-	defer h.snapMu.Unlock()
-	h.snaps = nil
+func (l *metadataLog) reset(im *metadata.Image, term int32) {
+	l.mu.Lock()
+	l.image, l.entries, l.bytes = im, nil, 0
+	l.first, l.newest, l.term = im.Offset()+1, im.Offset(), term
+	l.wakeLocked()
+	l.mu.Unlock()
+	l.snapMu.Lock()
+	defer l.snapMu.Unlock()
+	l.snaps = nil
 }
 
 // wake makes waiting readers check again.
-func (h *metadataLog) wake() {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.wakeLocked()
+func (l *metadataLog) wake() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.wakeLocked()
 }
 
-func (h *metadataLog) wakeLocked() {
-	close(h.changed)
-	h.changed = make(chan struct{})
+func (l *metadataLog) wakeLocked() {
+	close(l.changed)
+	l.changed = make(chan struct{})
 }
 
 // latest returns the newest image and the offset of its newest change.
-func (h *metadataLog) latest() (im *metadata.Image, newest int64) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.image, h.newest
+func (l *metadataLog) latest() (im *metadata.Image, newest int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.image, l.newest
 }
 
 // watch returns the newest image, and a channel that is closed on the next change or call of wake.
-func (h *metadataLog) watch() (im *metadata.Image, changed <-chan struct{}) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	return h.image, h.changed
+func (l *metadataLog) watch() (im *metadata.Image, changed <-chan struct{}) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.image, l.changed
 }
 
 // topicsVersion returns a number that differs between two published images if their topics or partition counts do.
-func (h *metadataLog) topicsVersion(im *metadata.Image) int64 {
-	return min(h.topicsChanged.Load(), im.Offset())
+func (l *metadataLog) topicsVersion(im *metadata.Image) int64 {
+	return min(l.topicsChanged.Load(), im.Offset())
 }
 
 // changesTopics reports whether a delta creates, deletes or extends a topic.
@@ -143,16 +143,16 @@ type readResult struct {
 
 // read returns the changes at and above from: about maxBytes of them, but at
 // least one if there is any.
-func (h *metadataLog) read(from int64, maxBytes int) readResult {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	r := readResult{end: h.newest + 1, start: h.first, changed: h.changed}
-	if from < h.first {
+func (l *metadataLog) read(from int64, maxBytes int) readResult {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	r := readResult{end: l.newest + 1, start: l.first, changed: l.changed}
+	if from < l.first {
 		r.behind = true
 		return r
 	}
-	at, _ := slices.BinarySearchFunc(h.entries, from, func(e entry, from int64) int { return int(e.offset - from) })
-	for _, e := range h.entries[at:] {
+	at, _ := slices.BinarySearchFunc(l.entries, from, func(e entry, from int64) int { return int(e.offset - from) })
+	for _, e := range l.entries[at:] {
 		if len(r.batches) > 0 && len(r.batches)+len(e.batch) > maxBytes {
 			break
 		}
@@ -163,26 +163,26 @@ func (h *metadataLog) read(from int64, maxBytes int) readResult {
 
 // snapshot returns an encoded image from which the retained entries continue without a gap. Brokers that fetch at
 // about the same time share one snapshot.
-func (h *metadataLog) snapshot() imageSnapshot {
-	h.mu.Lock()
-	im, term, first := h.image, h.term, h.first
-	h.mu.Unlock()
-	h.snapMu.Lock()
-	defer h.snapMu.Unlock()
-	if n := len(h.snaps); n > 0 && h.snaps[n-1].end >= first {
-		return h.snaps[n-1]
+func (l *metadataLog) snapshot() imageSnapshot {
+	l.mu.Lock()
+	im, term, first := l.image, l.term, l.first
+	l.mu.Unlock()
+	l.snapMu.Lock()
+	defer l.snapMu.Unlock()
+	if n := len(l.snaps); n > 0 && l.snaps[n-1].end >= first {
+		return l.snaps[n-1]
 	}
 	s := imageSnapshot{end: im.Offset() + 1, term: term, bytes: im.AppendTo(nil)}
-	h.snaps = append(h.snaps, s)
-	h.snaps = h.snaps[max(len(h.snaps)-2, 0):]
+	l.snaps = append(l.snaps, s)
+	l.snaps = l.snaps[max(len(l.snaps)-2, 0):]
 	return s
 }
 
 // snapshotAt returns a snapshot whose id was sent to a broker, or false if it is no longer kept.
-func (h *metadataLog) snapshotAt(end int64, term int32) (imageSnapshot, bool) {
-	h.snapMu.Lock()
-	defer h.snapMu.Unlock()
-	for _, s := range h.snaps {
+func (l *metadataLog) snapshotAt(end int64, term int32) (imageSnapshot, bool) {
+	l.snapMu.Lock()
+	defer l.snapMu.Unlock()
+	for _, s := range l.snaps {
 		if s.end == end && s.term == term {
 			return s, true
 		}

@@ -27,12 +27,12 @@ func withQuorum(t *testing.T, nodes int32, test func(t *testing.T, r *testQuorum
 	})
 }
 
-func (r *testQuorum) startAll() {
+func (q *testQuorum) startAll() {
 	var ids []int32
-	for id := int32(1); id <= r.size; id++ {
+	for id := int32(1); id <= q.size; id++ {
 		ids = append(ids, id)
 	}
-	r.start(ids...)
+	q.start(ids...)
 }
 
 // orders returns a request to create the topic orders.
@@ -104,15 +104,15 @@ func TestBrokersRegisterAndTopicsAreMade(t *testing.T) {
 }
 
 // requireSameLogs checks that all nodes hold the same bytes at the same metadata offset.
-func (r *testQuorum) requireSameLogs() {
-	r.t.Helper()
+func (q *testQuorum) requireSameLogs() {
+	q.t.Helper()
 	seen := map[int64]string{}
 	images := map[int64]string{}
-	for _, n := range r.nodes {
+	for _, n := range q.nodes {
 		n.metadataLog.mu.Lock()
 		for _, e := range n.metadataLog.entries {
 			if old, ok := seen[e.offset]; ok {
-				require.Equal(r.t, old, string(e.batch), "at metadata offset %d", e.offset)
+				require.Equal(q.t, old, string(e.batch), "at metadata offset %d", e.offset)
 			}
 			seen[e.offset] = string(e.batch)
 		}
@@ -120,25 +120,25 @@ func (r *testQuorum) requireSameLogs() {
 		n.metadataLog.mu.Unlock()
 		bytes := string(im.AppendTo(nil))
 		if old, ok := images[im.Offset()]; ok {
-			require.Equal(r.t, old, bytes, "at metadata offset %d", im.Offset())
+			require.Equal(q.t, old, bytes, "at metadata offset %d", im.Offset())
 		}
 		images[im.Offset()] = bytes
 	}
 }
 
 // requireConverged waits until every node has applied the newest image, and checks that the nodes agree.
-func (r *testQuorum) requireConverged() {
-	r.t.Helper()
-	want := r.active().Image().Offset()
-	r.eventually(func() bool {
-		for _, n := range r.nodes {
+func (q *testQuorum) requireConverged() {
+	q.t.Helper()
+	want := q.active().Image().Offset()
+	q.eventually(func() bool {
+		for _, n := range q.nodes {
 			if n.Image().Offset() < want {
 				return false
 			}
 		}
 		return true
 	})
-	r.requireSameLogs()
+	q.requireSameLogs()
 }
 
 // If the same process sends its registration again, nothing changes.

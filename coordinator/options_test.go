@@ -11,24 +11,24 @@ import (
 )
 
 // restart ends all nodes and starts some of them again, with another min.insync.replicas.
-func (r *testQuorum) restart(minISR string, ids ...int32) {
-	r.t.Helper()
-	for id := range r.nodes {
-		r.kill(id)
+func (q *testQuorum) restart(minISR string, ids ...int32) {
+	q.t.Helper()
+	for id := range q.nodes {
+		q.kill(id)
 	}
 	config, err := metadata.NewBrokerConfig(map[string]string{"min.insync.replicas": minISR, "broker.session.timeout.ms": "1000000000"})
-	require.NoError(r.t, err)
-	r.config = config
-	r.start(ids...)
-	r.active()
+	require.NoError(q.t, err)
+	q.config = config
+	q.start(ids...)
+	q.active()
 }
 
 // commit commits a command through the active node.
-func (r *testQuorum) commit(c state.Command) state.Result {
-	r.t.Helper()
-	n := r.active()
+func (q *testQuorum) commit(c state.Command) state.Result {
+	q.t.Helper()
+	n := q.active()
 	result, err := n.propose(n.active.Load().ctx, c)
-	require.NoError(r.t, err)
+	require.NoError(q.t, err)
 	return result
 }
 

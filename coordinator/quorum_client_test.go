@@ -20,9 +20,9 @@ type quorumClient struct {
 	at      atomic.Int32
 }
 
-func (r *testQuorum) clients(h *network.Host) *quorumClient {
+func (q *testQuorum) clients(h *network.Host) *quorumClient {
 	c := &quorumClient{}
-	for _, p := range r.peers() {
+	for _, p := range q.peers() {
 		c.clients = append(c.clients, wire.NewClient(wire.ClientConfig{
 			Dial: func(ctx context.Context) (net.Conn, error) { return h.DialContext(ctx, "tcp", p.RPC) },
 		}))

@@ -66,25 +66,25 @@ type relayedRequest struct {
 
 // respond converts a Kafka request for the group's state machine, and converts the result to a Kafka response. It
 // also returns the metadata offset that the response reflects.
-func (q relayedRequest) respond(body kmsg.Request) (kmsg.Response, int64, error) {
+func (rr relayedRequest) respond(body kmsg.Request) (kmsg.Response, int64, error) {
 	switch req := body.(type) {
 	case *kmsg.JoinGroupRequest:
-		resp, offset := q.join(req)
+		resp, offset := rr.join(req)
 		return resp, offset, nil
 	case *kmsg.SyncGroupRequest:
-		resp, offset := q.sync(req)
+		resp, offset := rr.sync(req)
 		return resp, offset, nil
 	case *kmsg.HeartbeatRequest:
-		resp, offset := q.heartbeat(req)
+		resp, offset := rr.heartbeat(req)
 		return resp, offset, nil
 	case *kmsg.LeaveGroupRequest:
-		resp, offset := q.leave(req)
+		resp, offset := rr.leave(req)
 		return resp, offset, nil
 	case *kmsg.ConsumerGroupHeartbeatRequest, *kmsg.ShareGroupHeartbeatRequest:
-		resp, offset := q.memberHeartbeat(req)
+		resp, offset := rr.memberHeartbeat(req)
 		return resp, offset, nil
 	case *kmsg.AlterShareGroupOffsetsRequest: // The group coordinator sets the offsets; only the group is needed here.
-		a := q.dispatch(req.GroupID, func(t consumergroup.Token) consumergroup.Request {
+		a := rr.dispatch(req.GroupID, func(t consumergroup.Token) consumergroup.Request {
 			return consumergroup.EnsureEmpty{Token: t, Type: consumergroup.ShareGroup}
 		})
 		return &kmsg.AlterShareGroupOffsetsResponse{ErrorCode: wire.Code(a.Err), ErrorMessage: wire.Message(a.Err)}, a.Offset, nil
@@ -92,31 +92,31 @@ func (q relayedRequest) respond(body kmsg.Request) (kmsg.Response, int64, error)
 	return nil, 0, fmt.Errorf("%w: API key %d, relayed for a group", metadata.ErrUnsupportedVersion, body.Key())
 }
 
-func (q relayedRequest) dispatch(group string, request func(consumergroup.Token) consumergroup.Request) consumergroup.Response {
-	a := q.groups.dispatch(q.ctx, group, q.relay, request)
+func (rr relayedRequest) dispatch(group string, request func(consumergroup.Token) consumergroup.Request) consumergroup.Response {
+	a := rr.groups.dispatch(rr.ctx, group, rr.relay, request)
 	if errors.Is(a.Err, metadata.ErrGroupMaxSizeReached) || errors.Is(a.Err, metadata.ErrMessageTooLarge) {
-		q.reportTooLarge(group, a.Err)
+		rr.reportTooLarge(group, a.Err)
 	}
 	return a
 }
 
 // reportTooLarge emits an event when a request exceeds a size limit of its group, because the error code alone does
 // not say which limit was hit.
-func (q relayedRequest) reportTooLarge(group string, why error) {
-	n, host := q.groups.a.n, strings.TrimPrefix(q.relay.ClientHost, "/")
+func (rr relayedRequest) reportTooLarge(group string, why error) {
+	n, host := rr.groups.a.n, strings.TrimPrefix(rr.relay.ClientHost, "/")
 	n.cfg.Observer.Events.Emit(event.Event{
-		Kind: event.ClientRefused, Node: event.CoordinatorNode(n.cfg.ID), Part: -1, Once: event.RefusalKey(host, q.client, "room in "+group),
-		Data: map[string]any{"client": fmt.Sprintf("%s (%s)", host, q.client), "what": "a group request over a size limit", "why": why.Error()},
+		Kind: event.ClientRefused, Node: event.CoordinatorNode(n.cfg.ID), Part: -1, Once: event.RefusalKey(host, rr.client, "room in "+group),
+		Data: map[string]any{"client": fmt.Sprintf("%s (%s)", host, rr.client), "what": "a group request over a size limit", "why": why.Error()},
 	})
 }
 
-func (q relayedRequest) join(req *kmsg.JoinGroupRequest) (kmsg.Response, int64) {
+func (rr relayedRequest) join(req *kmsg.JoinGroupRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.JoinGroupResponse)
 	j := consumergroup.Join{
-		MemberID: req.MemberID, NewMemberID: q.relay.NewMemberID, Instance: orEmpty(req.InstanceID),
-		ClientID: q.client, ClientHost: q.relay.ClientHost,
+		MemberID: req.MemberID, NewMemberID: rr.relay.NewMemberID, Instance: orEmpty(req.InstanceID),
+		ClientID: rr.client, ClientHost: rr.relay.ClientHost,
 		SessionTimeout: fromMillis(req.SessionTimeoutMillis), RebalanceTimeout: fromMillis(req.RebalanceTimeoutMillis),
-		ProtocolType: req.ProtocolType, IDRequired: req.Version >= 4, SkipsAssignment: req.Version >= 9, Sequence: q.relay.Sequence,
+		ProtocolType: req.ProtocolType, IDRequired: req.Version >= 4, SkipsAssignment: req.Version >= 9, Sequence: rr.relay.Sequence,
 	}
 	if req.Version == 0 {
 		j.RebalanceTimeout = j.SessionTimeout
@@ -128,7 +128,7 @@ func (q relayedRequest) join(req *kmsg.JoinGroupRequest) (kmsg.Response, int64) 
 	if j.MemberID == "" && j.NewMemberID == "" {
 		a.Err = fmt.Errorf("%w: the relaying broker did not generate a member id", metadata.ErrInvalidRequest)
 	} else {
-		a = q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { j.Token = t; return j })
+		a = rr.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { j.Token = t; return j })
 	}
 	resp.ErrorCode, resp.MemberID, resp.Generation = wire.Code(a.Err), req.MemberID, -1
 	if r, ok := a.Reply.(consumergroup.JoinReply); ok {
@@ -160,7 +160,7 @@ func fillJoinResponse(resp *kmsg.JoinGroupResponse, version int16, r consumergro
 	}
 }
 
-func (q relayedRequest) sync(req *kmsg.SyncGroupRequest) (kmsg.Response, int64) {
+func (rr relayedRequest) sync(req *kmsg.SyncGroupRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.SyncGroupResponse)
 	s := consumergroup.Sync{
 		MemberID: req.MemberID, Instance: orEmpty(req.InstanceID), Generation: req.Generation,
@@ -169,7 +169,7 @@ func (q relayedRequest) sync(req *kmsg.SyncGroupRequest) (kmsg.Response, int64) 
 	for _, a := range req.GroupAssignment {
 		s.Assignments = append(s.Assignments, consumergroup.Assignment{Member: a.MemberID, Bytes: string(a.MemberAssignment)})
 	}
-	a := q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { s.Token = t; return s })
+	a := rr.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { s.Token = t; return s })
 	resp.ErrorCode, resp.MemberAssignment = wire.Code(a.Err), []byte{}
 	if r, ok := a.Reply.(consumergroup.SyncReply); ok && a.Err == nil {
 		resp.ProtocolType, resp.Protocol, resp.MemberAssignment = &r.ProtocolType, &r.Protocol, []byte(r.Assignment)
@@ -177,22 +177,22 @@ func (q relayedRequest) sync(req *kmsg.SyncGroupRequest) (kmsg.Response, int64) 
 	return resp, a.Offset
 }
 
-func (q relayedRequest) heartbeat(req *kmsg.HeartbeatRequest) (kmsg.Response, int64) {
+func (rr relayedRequest) heartbeat(req *kmsg.HeartbeatRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.HeartbeatResponse)
-	h := consumergroup.Heartbeat{MemberID: req.MemberID, Instance: orEmpty(req.InstanceID), Generation: req.Generation, Age: q.relay.Age}
-	a := q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { h.Token = t; return h })
+	h := consumergroup.Heartbeat{MemberID: req.MemberID, Instance: orEmpty(req.InstanceID), Generation: req.Generation, Age: rr.relay.Age}
+	a := rr.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { h.Token = t; return h })
 	resp.ErrorCode = wire.Code(a.Err)
 	return resp, a.Offset
 }
 
 // memberHeartbeat returns a response that has only the error. The group coordinator has validated the request, and
 // fills in the rest.
-func (q relayedRequest) memberHeartbeat(req kmsg.Request) (kmsg.Response, int64) {
+func (rr relayedRequest) memberHeartbeat(req kmsg.Request) (kmsg.Response, int64) {
 	h := heartbeat.Read(req)
-	h.MemberID, h.ClientID, h.ClientHost = cmp.Or(h.MemberID, q.relay.NewMemberID), q.client, q.relay.ClientHost
-	h.Sequence, h.RenewOnly, h.Age = q.relay.Sequence, q.relay.RenewOnly, q.relay.Age
-	a := q.dispatch(h.Group, func(t consumergroup.Token) consumergroup.Request {
-		q.groups.noteSubscriber(h, q.sender)
+	h.MemberID, h.ClientID, h.ClientHost = cmp.Or(h.MemberID, rr.relay.NewMemberID), rr.client, rr.relay.ClientHost
+	h.Sequence, h.RenewOnly, h.Age = rr.relay.Sequence, rr.relay.RenewOnly, rr.relay.Age
+	a := rr.dispatch(h.Group, func(t consumergroup.Token) consumergroup.Request {
+		rr.groups.noteSubscriber(h, rr.sender)
 		h.Token = t
 		return h.MemberHeartbeat
 	})
@@ -202,7 +202,7 @@ func (q relayedRequest) memberHeartbeat(req kmsg.Request) (kmsg.Response, int64)
 	return resp, a.Offset
 }
 
-func (q relayedRequest) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int64) {
+func (rr relayedRequest) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int64) {
 	resp := req.ResponseKind().(*kmsg.LeaveGroupResponse)
 	l := consumergroup.Leave{}
 	for _, m := range req.Members {
@@ -211,7 +211,7 @@ func (q relayedRequest) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int64
 	if req.Version < 3 {
 		l.Members = []consumergroup.LeavingMember{{MemberID: req.MemberID}}
 	}
-	a := q.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { l.Token = t; return l })
+	a := rr.dispatch(req.Group, func(t consumergroup.Token) consumergroup.Request { l.Token = t; return l })
 	resp.ErrorCode = wire.Code(a.Err)
 	results, _ := a.Reply.(consumergroup.LeaveReply)
 	for _, r := range results {

@@ -166,36 +166,36 @@ type snapshotSink struct {
 	done  bool
 }
 
-func (k *snapshotSink) ID() string                  { return k.meta.ID }
-func (k *snapshotSink) Write(b []byte) (int, error) { return k.state.Write(b) }
-func (k *snapshotSink) Cancel() error               { k.done = true; return nil }
+func (s *snapshotSink) ID() string                  { return s.meta.ID }
+func (s *snapshotSink) Write(b []byte) (int, error) { return s.state.Write(b) }
+func (s *snapshotSink) Cancel() error               { s.done = true; return nil }
 
 // Close makes the snapshot durable, then deletes the snapshots that are no longer kept.
-func (k *snapshotSink) Close() error {
-	if k.done {
+func (s *snapshotSink) Close() error {
+	if s.done {
 		return nil
 	}
-	k.done = true
-	k.meta.Size = int64(k.state.Len())
-	f, err := writeDurably(k.store.fs, k.meta.ID, k.encode())
+	s.done = true
+	s.meta.Size = int64(s.state.Len())
+	f, err := writeDurably(s.store.fs, s.meta.ID, s.encode())
 	if err != nil {
 		err = fmt.Errorf("the disk of this coordinator node failed: %w", err)
-		k.store.failed(err)
+		s.store.failed(err)
 		return err
 	}
 	if err := f.Close(); err != nil {
 		return err
 	}
-	return k.store.add(&k.meta)
+	return s.store.add(&s.meta)
 }
 
-func (k *snapshotSink) encode() []byte {
+func (s *snapshotSink) encode() []byte {
 	b := append([]byte(snapshotMagic), 0, 0, 0, 0)
-	for _, v := range []uint64{uint64(k.meta.Version), k.meta.Index, k.meta.Term, k.meta.ConfigurationIndex, uint64(k.meta.Size)} {
+	for _, v := range []uint64{uint64(s.meta.Version), s.meta.Index, s.meta.Term, s.meta.ConfigurationIndex, uint64(s.meta.Size)} {
 		b = binary.AppendUvarint(b, v)
 	}
-	b = appendBytes(b, raft.EncodeConfiguration(k.meta.Configuration))
-	b = append(b, k.state.Bytes()...)
+	b = appendBytes(b, raft.EncodeConfiguration(s.meta.Configuration))
+	b = append(b, s.state.Bytes()...)
 	binary.BigEndian.PutUint32(b[4:], crc32.Checksum(b[8:], castagnoli))
 	return b
 }

@@ -54,96 +54,96 @@ func newTestQuorum(t *testing.T, nodes int32, kv ...string) *testQuorum {
 }
 
 // close ends everything; the bubble then reports any goroutine that is still running.
-func (r *testQuorum) close() {
-	for _, b := range r.brokers {
+func (q *testQuorum) close() {
+	for _, b := range q.brokers {
 		b.stop()
 	}
-	r.requireSameLogs()
-	for id := range r.nodes {
-		r.kill(id)
+	q.requireSameLogs()
+	for id := range q.nodes {
+		q.kill(id)
 	}
-	require.NoError(r.t, r.net.Close())
+	require.NoError(q.t, q.net.Close())
 }
 
-func (r *testQuorum) host(id int32) *network.Host { return r.net.Host(event.CoordinatorNode(id)) }
+func (q *testQuorum) host(id int32) *network.Host { return q.net.Host(event.CoordinatorNode(id)) }
 
 // start starts nodes. The last one campaigns, which must do no harm if another node already leads.
-func (r *testQuorum) start(ids ...int32) {
+func (q *testQuorum) start(ids ...int32) {
 	configs := make([]Config, len(ids))
 	for i, id := range ids {
-		configs[i] = r.nodeConfig(id)
+		configs[i] = q.nodeConfig(id)
 	}
 	for i, id := range ids {
 		configs[i].Elect = i == len(ids)-1
 		n, err := Start(configs[i])
-		require.NoError(r.t, err)
-		r.nodes[id] = n
+		require.NoError(q.t, err)
+		q.nodes[id] = n
 	}
 }
 
-func (r *testQuorum) nodeConfig(id int32) Config {
-	h := r.host(id)
+func (q *testQuorum) nodeConfig(id int32) Config {
+	h := q.host(id)
 	g := gate.New()
 	h.Revive()
 	h.Attach(g)
 	raftListener, err := h.Listen(fmt.Sprintf("coordinator-%d:9091", id), false)
-	require.NoError(r.t, err)
+	require.NoError(q.t, err)
 	rpcListener, err := h.Listen(fmt.Sprintf("coordinator-%d:9090", id), true)
-	require.NoError(r.t, err)
-	r.gates[id], r.faults[id] = g, &vfs.Faults{}
+	require.NoError(q.t, err)
+	q.gates[id], q.faults[id] = g, &vfs.Faults{}
 	return Config{
-		ID: id, ClusterID: "cluster", Peers: r.peers(), Raft: raftListener, RPC: rpcListener, Dial: h.DialContext,
-		FS:   vfs.Gated(vfs.WithFaults(r.disks[id], r.faults[id]), g),
-		Gate: g, Observer: observer.Hooks{Events: r.events}, Broker: r.config, Founding: r.founding, SnapshotEvery: r.snapshotEvery, Seed: 1,
-		Failed: func(err error) { r.failed <- err },
+		ID: id, ClusterID: "cluster", Peers: q.peers(), Raft: raftListener, RPC: rpcListener, Dial: h.DialContext,
+		FS:   vfs.Gated(vfs.WithFaults(q.disks[id], q.faults[id]), g),
+		Gate: g, Observer: observer.Hooks{Events: q.events}, Broker: q.config, Founding: q.founding, SnapshotEvery: q.snapshotEvery, Seed: 1,
+		Failed: func(err error) { q.failed <- err },
 	}
 }
 
-func (r *testQuorum) peers() []Peer {
+func (q *testQuorum) peers() []Peer {
 	var peers []Peer
-	for id := int32(1); id <= r.size; id++ {
+	for id := int32(1); id <= q.size; id++ {
 		peers = append(peers, Peer{id, fmt.Sprintf("coordinator-%d:9091", id), fmt.Sprintf("coordinator-%d:9090", id)})
 	}
 	return peers
 }
 
 // kill crashes the process of a node.
-func (r *testQuorum) kill(id int32) {
-	r.gates[id].Shut()
-	r.host(id).Kill()
-	r.nodes[id].Close()
-	delete(r.nodes, id)
+func (q *testQuorum) kill(id int32) {
+	q.gates[id].Shut()
+	q.host(id).Kill()
+	q.nodes[id].Close()
+	delete(q.nodes, id)
 }
 
 // powerOff stops a node without closing its connections, and discards everything that it had not synced.
-func (r *testQuorum) powerOff(id int32) {
-	r.gates[id].Shut()
-	r.host(id).PowerOff()
-	r.nodes[id].Close()
-	delete(r.nodes, id)
-	r.disks[id].PowerLoss()
+func (q *testQuorum) powerOff(id int32) {
+	q.gates[id].Shut()
+	q.host(id).PowerOff()
+	q.nodes[id].Close()
+	delete(q.nodes, id)
+	q.disks[id].PowerLoss()
 }
 
-func (r *testQuorum) active() *Node {
-	r.t.Helper()
+func (q *testQuorum) active() *Node {
+	q.t.Helper()
 	for range 100_000 {
-		for _, n := range r.nodes {
+		for _, n := range q.nodes {
 			if _, ok := n.Active(); ok && !n.cfg.Gate.Paused() {
 				return n
 			}
 		}
 		time.Sleep(time.Millisecond)
 	}
-	require.Fail(r.t, "no active coordinator")
+	require.Fail(q.t, "no active coordinator")
 	return nil
 }
 
 // activeOtherThan waits for an active coordinator other than the node id.
-func (r *testQuorum) activeOtherThan(id int32) *Node {
-	r.t.Helper()
+func (q *testQuorum) activeOtherThan(id int32) *Node {
+	q.t.Helper()
 	var found *Node
-	r.eventually(func() bool {
-		for _, n := range r.nodes {
+	q.eventually(func() bool {
+		for _, n := range q.nodes {
 			if _, ok := n.Active(); ok && n.cfg.ID != id {
 				found = n
 			}
@@ -154,8 +154,8 @@ func (r *testQuorum) activeOtherThan(id int32) *Node {
 }
 
 // eventually waits until cond is true, for up to a minute of the bubble's time.
-func (r *testQuorum) eventually(cond func() bool) {
-	r.t.Helper()
+func (q *testQuorum) eventually(cond func() bool) {
+	q.t.Helper()
 	for range 60_000 {
 		synctest.Wait() // otherwise cond may see a partly applied change
 		if cond() {
@@ -163,17 +163,17 @@ func (r *testQuorum) eventually(cond func() bool) {
 		}
 		time.Sleep(time.Millisecond)
 	}
-	require.Fail(r.t, "the condition was not met within a minute")
+	require.Fail(q.t, "the condition was not met within a minute")
 }
 
 // eventsOfKind returns all events of a kind so far.
-func (r *testQuorum) eventsOfKind(kind event.Kind) []event.Event {
+func (q *testQuorum) eventsOfKind(kind event.Kind) []event.Event {
 	var found []event.Event
-	last := r.events.Last()
+	last := q.events.Last()
 	if last == 0 {
 		return nil
 	}
-	for e := range r.events.Since(context.Background(), 0) {
+	for e := range q.events.Since(context.Background(), 0) {
 		if e.Kind == kind {
 			found = append(found, e)
 		}

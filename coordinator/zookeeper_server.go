@@ -47,69 +47,69 @@ func (n *Node) startZooKeeper() {
 	})
 }
 
-func (d *zkServer) reset(tree *znode.Tree, im *metadata.Image) {
-	if d != nil {
-		d.clients.Reset(tree, view.Cluster{Image: im})
+func (z *zkServer) reset(tree *znode.Tree, im *metadata.Image) {
+	if z != nil {
+		z.clients.Reset(tree, view.Cluster{Image: im})
 	}
 }
 
 // apply passes an applied entry to the ZooKeeper server. If hasData is set, it also signals propagateCommits.
-func (d *zkServer) apply(e zookeeper.Entry, hasData bool) {
-	if d == nil {
+func (z *zkServer) apply(e zookeeper.Entry, hasData bool) {
+	if z == nil {
 		return
 	}
-	d.clients.Apply(e)
+	z.clients.Apply(e)
 	if hasData {
-		notify(d.unpropagated)
+		notify(z.unpropagated)
 	}
 }
 
 // Role implements [zookeeper.Quorum].
-func (d *zkServer) Role() (serves, active bool) {
-	id, _ := d.n.quorum.leader()
-	return id != noNode, id == d.n.cfg.ID
+func (z *zkServer) Role() (serves, active bool) {
+	id, _ := z.n.quorum.leader()
+	return id != noNode, id == z.n.cfg.ID
 }
 
 var _ zookeeper.Ensemble = (*zkServer)(nil)
 
 // Members implements [zookeeper.Ensemble]. A follower counts as synced if it lags by at most minTrailing entries,
 // because that many may be in flight.
-func (d *zkServer) Members() (nodes, followers, synced int) {
-	if r := d.n.raft.Load(); r != nil {
-		for _, has := range d.n.followers() {
+func (z *zkServer) Members() (nodes, followers, synced int) {
+	if r := z.n.raft.Load(); r != nil {
+		for _, has := range z.n.followers() {
 			if followers++; has+minTrailing >= r.CommitIndex() {
 				synced++
 			}
 		}
 	}
-	return len(d.n.cfg.Peers), followers, synced
+	return len(z.n.cfg.Peers), followers, synced
 }
 
 // Commit implements [zookeeper.Quorum].
-func (d *zkServer) Commit(ctx context.Context, c znode.Command) error {
-	return d.CommitAll(ctx, []znode.Command{c})
+func (z *zkServer) Commit(ctx context.Context, c znode.Command) error {
+	return z.CommitAll(ctx, []znode.Command{c})
 }
 
 // CommitAll implements [zookeeper.Ensemble]. The commands travel in one envelope, so nothing can reorder them.
-func (d *zkServer) CommitAll(ctx context.Context, commands []znode.Command) error {
+func (z *zkServer) CommitAll(ctx context.Context, commands []znode.Command) error {
 	var e metadata.Encoder
 	e.Len(len(commands))
 	for _, c := range commands {
 		e.Bytes(c.Encode())
 	}
-	_, err := d.send(ctx, wire.OpCommitZnodes, e.Buf)
+	_, err := z.send(ctx, wire.OpCommitZnodes, e.Buf)
 	return err
 }
 
 // Vouch implements [zookeeper.Quorum].
-func (d *zkServer) Vouch(ctx context.Context, s znode.Session) error {
-	_, err := d.send(ctx, wire.OpTouchSession, znode.Command{Session: s}.Encode())
+func (z *zkServer) Vouch(ctx context.Context, s znode.Session) error {
+	_, err := z.send(ctx, wire.OpTouchSession, znode.Command{Session: s}.Encode())
 	return err
 }
 
 // Administer implements [zookeeper.Quorum].
-func (d *zkServer) Administer(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
-	encoded, err := d.send(ctx, wire.OpAdminRequest, wire.AppendRequest(nil, wire.Header{}, req)[4:])
+func (z *zkServer) Administer(ctx context.Context, req kmsg.Request) (kmsg.Response, error) {
+	encoded, err := z.send(ctx, wire.OpAdminRequest, wire.AppendRequest(nil, wire.Header{}, req)[4:])
 	if err != nil {
 		return nil, err
 	}
@@ -120,11 +120,11 @@ func (d *zkServer) Administer(ctx context.Context, req kmsg.Request) (kmsg.Respo
 
 // send forwards an operation to the active coordinator. It retries only if the operation is known not to have
 // started, or if it is idempotent (touching a session).
-func (d *zkServer) send(ctx context.Context, op wire.ForwardedOp, data []byte) ([]byte, error) {
+func (z *zkServer) send(ctx context.Context, op wire.ForwardedOp, data []byte) ([]byte, error) {
 	req := &kmsg.EnvelopeRequest{RequestData: data}
 	wire.PutForwardedOp(req, op)
 	for {
-		resp, err := d.sendToLeader(ctx, req)
+		resp, err := z.sendToLeader(ctx, req)
 		switch {
 		case err == nil && resp.ErrorCode != wire.Code(errNotStarted):
 			return resp.ResponseData, wire.Err(resp.ErrorCode)
@@ -145,9 +145,9 @@ func neverSent(err error) bool {
 }
 
 // sendToLeader sends a request to the current Raft leader. The request is cancelled if the leader changes.
-func (d *zkServer) sendToLeader(ctx context.Context, req *kmsg.EnvelopeRequest) (*kmsg.EnvelopeResponse, error) {
-	id, leaderCtx := d.n.quorum.leaderContext()
-	client := d.peers[id]
+func (z *zkServer) sendToLeader(ctx context.Context, req *kmsg.EnvelopeRequest) (*kmsg.EnvelopeResponse, error) {
+	id, leaderCtx := z.n.quorum.leaderContext()
+	client := z.peers[id]
 	if client == nil {
 		return nil, errNotStarted
 	}

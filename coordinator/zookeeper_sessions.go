@@ -38,26 +38,26 @@ func (n *Node) handleForwarded(r *wire.Request, req *kmsg.EnvelopeRequest, op wi
 	return reply
 }
 
-func (k *zkSessionTracker) run(op wire.ForwardedOp, data []byte) error {
+func (t *zkSessionTracker) run(op wire.ForwardedOp, data []byte) error {
 	if op == wire.OpCommitZnodes {
-		return k.commitAll(data)
+		return t.commitAll(data)
 	}
 	c, err := znode.DecodeCommand(data)
 	if err != nil {
 		return err
 	}
-	k.mu.Lock()
-	defer k.mu.Unlock()
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	// A ZooKeeper server that lags may not know that the session has ended or moved to another connection.
-	s, lives := k.a.n.fsm.znodes.Load().Session(c.Session.ID)
-	if !lives || s.Attached != c.Session.Attached || !k.silence.Hear(s, time.Now()) {
+	s, lives := t.a.n.fsm.znodes.Load().Session(c.Session.ID)
+	if !lives || s.Attached != c.Session.Attached || !t.silence.Hear(s, time.Now()) {
 		return metadata.ErrRequestTimedOut
 	}
 	return nil
 }
 
 // commitAll commits the commands that zkServer.CommitAll has encoded, or none if one is malformed.
-func (k *zkSessionTracker) commitAll(data []byte) error {
+func (t *zkSessionTracker) commitAll(data []byte) error {
 	d := metadata.NewDecoder(data)
 	entries := metadata.DecodeList(d, 1, func(d *metadata.Decoder) []byte {
 		entry := d.Bytes(zookeeper.MaxPipelineBytes)
@@ -69,11 +69,11 @@ func (k *zkSessionTracker) commitAll(data []byte) error {
 	if err := d.End(); err != nil {
 		return err
 	}
-	return k.a.n.proposeAll(k.a.ctx, entries)
+	return t.a.n.proposeAll(t.a.ctx, entries)
 }
 
-func (k *zkSessionTracker) commit(c znode.Command) error {
-	return k.a.n.proposeAll(k.a.ctx, [][]byte{c.Encode()})
+func (t *zkSessionTracker) commit(c znode.Command) error {
+	return t.a.n.proposeAll(t.a.ctx, [][]byte{c.Encode()})
 }
 
 // reapEvery is the number of ticks between two checks for unused container and TTL znodes. With ZooKeeper's default
@@ -82,36 +82,36 @@ const reapEvery = 30
 
 // watch expires sessions and znodes until the term ends. One tick is the broker heartbeat interval. If this node
 // wakes up late, it may have missed reports of live sessions, so it restarts all session timeouts.
-func (k *zkSessionTracker) watch() {
-	n := k.a.n
+func (t *zkSessionTracker) watch() {
+	n := t.a.n
 	tick := n.cfg.Broker.HeartbeatInterval
-	for ticks, last := 1, time.Now(); clock.Sleep(k.a.ctx, tick) == nil && n.cfg.Gate.Pass() == nil; ticks++ {
+	for ticks, last := 1, time.Now(); clock.Sleep(t.a.ctx, tick) == nil && n.cfg.Gate.Pass() == nil; ticks++ {
 		tree, now := n.fsm.znodes.Load(), time.Now()
-		k.mu.Lock()
+		t.mu.Lock()
 		if now.Sub(last) > tick+tick/2 {
-			k.silence.Forgive(now)
+			t.silence.Forgive(now)
 		}
-		expired := k.silence.GiveUp(tree.Sessions(), now)
-		k.mu.Unlock()
+		expired := t.silence.GiveUp(tree.Sessions(), now)
+		t.mu.Unlock()
 		last = now
 		// If a command fails, this node has lost leadership, and the next active node decides again.
 		for _, s := range expired {
-			k.a.spawn(func() { _ = k.commit(znode.Command{Kind: znode.Expire, Session: s}) })
+			t.a.spawn(func() { _ = t.commit(znode.Command{Kind: znode.Expire, Session: s}) })
 		}
 		if ticks%reapEvery == 0 && len(tree.Spent(now.UnixMilli())) > 0 {
-			k.a.spawn(func() { _ = k.commit(znode.Command{Kind: znode.DeleteExpiredNodes, Time: now.UnixMilli()}) })
+			t.a.spawn(func() { _ = t.commit(znode.Command{Kind: znode.DeleteExpiredNodes, Time: now.UnixMilli()}) })
 		}
 	}
 }
 
 // propagateCommits makes the followers apply each entry promptly, until the term ends. Raft sends them the commit
 // index only with the next entry, or half a second later. So it commits an empty entry after entries with data.
-func (k *zkSessionTracker) propagateCommits() {
+func (t *zkSessionTracker) propagateCommits() {
 	for {
 		select {
-		case <-k.a.n.fsm.zkServer.unpropagated:
-			_ = k.a.n.verifyLeadership(k.a.ctx)
-		case <-k.a.ctx.Done():
+		case <-t.a.n.fsm.zkServer.unpropagated:
+			_ = t.a.n.verifyLeadership(t.a.ctx)
+		case <-t.a.ctx.Done():
 			return
 		}
 	}

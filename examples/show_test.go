@@ -58,9 +58,9 @@ func TestShow_SlowDelaysOnlyTheOutput(t *testing.T) {
 // A slowPresenter is an input that presses Enter once an hour.
 type slowPresenter struct{ pressed int }
 
-func (k *slowPresenter) Read(p []byte) (int, error) {
+func (s *slowPresenter) Read(p []byte) (int, error) {
 	time.Sleep(time.Hour)
-	k.pressed++
+	s.pressed++
 	return copy(p, "\n"), nil
 }
 

@@ -27,45 +27,45 @@ func newTranscript() *transcript {
 	return s
 }
 
-func (s *transcript) Write(p []byte) (int, error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.partial = append(s.partial, p...)
+func (t *transcript) Write(p []byte) (int, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.partial = append(t.partial, p...)
 	for {
-		line, rest, complete := bytes.Cut(s.partial, []byte("\n"))
+		line, rest, complete := bytes.Cut(t.partial, []byte("\n"))
 		if !complete {
 			return len(p), nil
 		}
-		s.entries, s.partial = append(s.entries, entry{text: string(line)}), rest
-		s.appended.Signal()
+		t.entries, t.partial = append(t.entries, entry{text: string(line)}), rest
+		t.appended.Signal()
 	}
 }
 
 // Ask implements story.Asker.
-func (s *transcript) Ask(question string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.entries = append(s.entries, entry{question, true})
-	s.appended.Signal()
+func (t *transcript) Ask(question string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.entries = append(t.entries, entry{question, true})
+	t.appended.Signal()
 }
 
-func (s *transcript) end() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.ended = true
-	s.appended.Signal()
+func (t *transcript) end() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.ended = true
+	t.appended.Signal()
 }
 
 // next waits for the next entry. It returns false once the example has ended and all entries have been read.
-func (s *transcript) next() (c entry, ok bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for len(s.entries) == 0 {
-		if s.ended {
+func (t *transcript) next() (c entry, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for len(t.entries) == 0 {
+		if t.ended {
 			return entry{}, false
 		}
-		s.appended.Wait()
+		t.appended.Wait()
 	}
-	c, s.entries = s.entries[0], s.entries[1:]
+	c, t.entries = t.entries[0], t.entries[1:]
 	return c, true
 }

@@ -49,11 +49,11 @@ func late(b bool, offset int64, meanwhile ...step) step {
 	}
 }
 
-func (t fixture) who(b bool) *Member {
+func (f fixture) who(b bool) *Member {
 	if b {
-		return t.b
+		return f.b
 	}
-	return t.a
+	return f.a
 }
 
 const ann, bob = false, true

@@ -25,7 +25,7 @@ type finish struct {
 }
 
 // Reader begins the history of a reader. The name is used in messages.
-func (h *Records) Reader(name string) *Reader { return &Reader{history: h, name: name} }
+func (rs *Records) Reader(name string) *Reader { return &Reader{history: rs, name: name} }
 
 // Read reports that the reader was given a record.
 func (r *Reader) Read(topic string, partition int32, offset int64, id string) {
@@ -66,6 +66,6 @@ func (r *record) copyAt(at position) *logCopy {
 	return s
 }
 
-func (s *logCopy) readBy(r *Reader) bool { return s != nil && slices.Contains(s.readers, r) }
+func (c *logCopy) readBy(r *Reader) bool { return c != nil && slices.Contains(c.readers, r) }
 
-func (s *logCopy) where() string { return s.record.topic.where(s.at) }
+func (c *logCopy) where() string { return c.record.topic.where(c.at) }

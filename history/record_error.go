@@ -34,4 +34,4 @@ func (p place) locate(err error) error {
 
 func (s *Send) place() place { return place{s.record.topic.name, s.at, s.by.name} }
 
-func (s *logCopy) place() place { return place{s.record.topic.name, s.at, s.readers[0].name} }
+func (c *logCopy) place() place { return place{c.record.topic.name, c.at, c.readers[0].name} }

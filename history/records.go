@@ -72,7 +72,7 @@ type Send struct {
 }
 
 // Producer begins the history of a producer. The name is used in messages.
-func (h *Records) Producer(name string) *Producer { return &Producer{history: h, name: name} }
+func (rs *Records) Producer(name string) *Producer { return &Producer{history: rs, name: name} }
 
 // Sending reports that a record is about to be handed to the client, outside of any transaction.
 func (p *Producer) Sending(topic, id string) *Send { return p.sending(topic, id, nil) }
@@ -111,20 +111,20 @@ func (s *Send) Expendable() {
 	s.expendable, s.record.expendable = true, true
 }
 
-func (h *Records) topic(name string) *topic {
-	if h.topics == nil {
-		h.topics = map[string]*topic{}
+func (rs *Records) topic(name string) *topic {
+	if rs.topics == nil {
+		rs.topics = map[string]*topic{}
 	}
-	t := h.topics[name]
+	t := rs.topics[name]
 	if t == nil {
 		t = &topic{name: name, records: map[string]*record{}, log: map[position]*logCopy{}}
-		h.topics[name] = t
+		rs.topics[name] = t
 	}
 	return t
 }
 
-func (h *Records) record(topic, id string) *record {
-	t := h.topic(topic)
+func (rs *Records) record(topic, id string) *record {
+	t := rs.topic(topic)
 	r := t.records[id]
 	if r == nil {
 		r = &record{topic: t, id: id}
@@ -133,7 +133,7 @@ func (h *Records) record(topic, id string) *record {
 	return r
 }
 
-func (h *Records) tick() int {
-	h.clock++
-	return h.clock
+func (rs *Records) tick() int {
+	rs.clock++
+	return rs.clock
 }

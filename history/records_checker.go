@@ -25,12 +25,12 @@ type checker struct {
 	lost           map[*record]bool
 }
 
-func (h *Records) check(found violationFunc) *checker {
+func (rs *Records) check(found violationFunc) *checker {
 	j := &checker{
-		Records: h, found: found, uncommitted: map[*logCopy]bool{}, commitEvidence: map[*Transaction]*logCopy{},
+		Records: rs, found: found, uncommitted: map[*logCopy]bool{}, commitEvidence: map[*Transaction]*logCopy{},
 		absent: map[*Transaction]bool{}, gone: map[*Send]bool{}, lost: map[*record]bool{},
 	}
-	for _, s := range h.sightings {
+	for _, s := range rs.sightings {
 		if r := s.record; s == r.sightings[0] {
 			j.checkOrigins(r)
 			j.checkDuplicates(r)
@@ -44,10 +44,10 @@ func (h *Records) check(found violationFunc) *checker {
 }
 
 // checkOrigins determines which send wrote each copy of a record, and checks that the copy was allowed to be read.
-func (j *checker) checkOrigins(r *record) {
+func (c *checker) checkOrigins(r *record) {
 	if len(r.sends) == 0 {
 		if s := r.sightings[0]; r.topic.sent {
-			j.found(ErrPhantom, s.place(), "%s read %q at %s, which no producer sent", s.readers[0].name, r.id, s.where())
+			c.found(ErrPhantom, s.place(), "%s read %q at %s, which no producer sent", s.readers[0].name, r.id, s.where())
 		}
 		return
 	}
@@ -68,7 +68,7 @@ func (j *checker) checkOrigins(r *record) {
 	earliestReadable := slices.MinFunc(candidates, func(a, b *Send) int { return cmp.Compare(a.readableAt(), b.readableAt()) })
 	for _, s := range r.sightings {
 		if from := cmp.Or(acked[s.at], earliestReadable); from.in != nil {
-			j.checkIsolation(s, from.in, acked[s.at] != nil || len(candidates) == 1)
+			c.checkIsolation(s, from.in, acked[s.at] != nil || len(candidates) == 1)
 		}
 	}
 }
@@ -93,70 +93,70 @@ func (s *Send) guaranteedAt() int {
 }
 
 // isValid reports whether readers are meant to see a copy, that is, it is not from an aborted or open transaction.
-func (j *checker) isValid(s *logCopy) bool { return !j.uncommitted[s] }
+func (c *checker) isValid(s *logCopy) bool { return !c.uncommitted[s] }
 
 // checkDuplicates reports a record that has more than one valid copy.
-func (j *checker) checkDuplicates(r *record) {
+func (c *checker) checkDuplicates(r *record) {
 	var first *logCopy
 	for _, s := range r.sightings {
-		if !j.isValid(s) {
+		if !c.isValid(s) {
 			continue
 		}
 		if first = cmp.Or(first, s); first != s {
-			j.found(ErrDoubled, s.place(), "%q is at %s and again at %s", r.id, first.where(), s.where())
+			c.found(ErrDoubled, s.place(), "%q is at %s and again at %s", r.id, first.where(), s.where())
 		}
 	}
 }
 
 // checkLosses finds records that were acknowledged or read, and of which no copy is left.
-func (j *checker) checkLosses() {
-	for _, s := range j.acks {
+func (c *checker) checkLosses() {
+	for _, s := range c.acks {
 		r, t := s.record, s.record.topic
 		if other := t.log[s.at]; other != nil && other.record != r {
-			j.gone[s] = true
+			c.gone[s] = true
 		}
 		for _, f := range t.finishes {
-			if s.expendable || f.reported < s.guaranteedAt() || j.wasDelivered(f.reader, s) {
+			if s.expendable || f.reported < s.guaranteedAt() || c.wasDelivered(f.reader, s) {
 				continue
 			}
-			if j.gone[s] = true; !j.hasCopy(f.reader, r) {
-				j.reportLost(r, s.place(), "%q of %s was acknowledged at %s, and %s has read to the end without it", r.id, s.sender(), t.where(s.at), f.reader.name)
+			if c.gone[s] = true; !c.hasCopy(f.reader, r) {
+				c.reportLost(r, s.place(), "%q of %s was acknowledged at %s, and %s has read to the end without it", r.id, s.sender(), t.where(s.at), f.reader.name)
 			}
 		}
 		if other := t.log[s.at]; other != nil && len(r.sightings) == 0 && len(r.sends) == 1 && s.guaranteedAt() != never {
-			j.reportLost(r, s.place(), "%q of %s was acknowledged at %s, where %s read %q", r.id, s.sender(), other.where(), other.readers[0].name, other.record.id)
+			c.reportLost(r, s.place(), "%q of %s was acknowledged at %s, where %s read %q", r.id, s.sender(), other.where(), other.readers[0].name, other.record.id)
 		}
 	}
-	for _, s := range j.sightings {
-		if was := s.before; was != nil && j.isValid(was) {
-			j.reportLost(was.record, was.place(), "%s read %q at %s, where %s later read %q", was.readers[0].name, was.record.id, s.where(), s.readers[0].name, s.record.id)
+	for _, s := range c.sightings {
+		if was := s.before; was != nil && c.isValid(was) {
+			c.reportLost(was.record, was.place(), "%s read %q at %s, where %s later read %q", was.readers[0].name, was.record.id, s.where(), s.readers[0].name, s.record.id)
 		}
 		r := s.record
 		for _, f := range r.topic.finishes {
-			if s.first < f.reported && j.isValid(s) && !r.expendable && !s.readBy(f.reader) && !j.hasCopy(f.reader, r) {
-				j.reportLost(r, s.place(), "%s read %q at %s, and %s has read to the end without it", s.readers[0].name, r.id, s.where(), f.reader.name)
+			if s.first < f.reported && c.isValid(s) && !r.expendable && !s.readBy(f.reader) && !c.hasCopy(f.reader, r) {
+				c.reportLost(r, s.place(), "%s read %q at %s, and %s has read to the end without it", s.readers[0].name, r.id, s.where(), f.reader.name)
 			}
 		}
 	}
 }
 
-func (j *checker) reportLost(r *record, at place, format string, args ...any) {
-	if !j.lost[r] {
-		j.lost[r] = true
-		j.found(ErrLost, at, format, args...)
+func (c *checker) reportLost(r *record, at place, format string, args ...any) {
+	if !c.lost[r] {
+		c.lost[r] = true
+		c.found(ErrLost, at, format, args...)
 	}
 }
 
 // wasDelivered reports whether a reader has read the copy that a send wrote.
-func (j *checker) wasDelivered(to *Reader, s *Send) bool {
+func (c *checker) wasDelivered(to *Reader, s *Send) bool {
 	if s.at.offset < 0 {
-		return j.hasCopy(to, s.record)
+		return c.hasCopy(to, s.record)
 	}
 	return s.record.copyAt(s.at).readBy(to)
 }
 
-func (j *checker) hasCopy(reader *Reader, r *record) bool {
-	return slices.ContainsFunc(r.sightings, func(s *logCopy) bool { return s.readBy(reader) && j.isValid(s) })
+func (c *checker) hasCopy(reader *Reader, r *record) bool {
+	return slices.ContainsFunc(r.sightings, func(s *logCopy) bool { return s.readBy(reader) && c.isValid(s) })
 }
 
 func (s *Send) sender() string {
@@ -168,15 +168,15 @@ func (s *Send) sender() string {
 
 // checkOrder checks that each send has a higher offset than its producer's previous send, and than every send that
 // was acknowledged before it began. It skips records that are gone, because their offsets were reused.
-func (j *checker) checkOrder() {
+func (c *checker) checkOrder() {
 	type orderKey struct {
 		topic     *topic
 		partition int32
 		by        *Producer // nil: any producer
 	}
-	placed := func(s *Send) bool { return s.at.offset >= 0 && !j.gone[s] }
-	ahead, acks := map[orderKey]*Send{}, j.acks
-	for _, s := range j.sends {
+	placed := func(s *Send) bool { return s.at.offset >= 0 && !c.gone[s] }
+	ahead, acks := map[orderKey]*Send{}, c.acks
+	for _, s := range c.sends {
 		for ; len(acks) > 0 && acks[0].acked < s.began; acks = acks[1:] {
 			a := acks[0]
 			if all := (orderKey{a.record.topic, a.at.partition, nil}); placed(a) && (ahead[all] == nil || ahead[all].at.offset < a.at.offset) {
@@ -190,7 +190,7 @@ func (j *checker) checkOrder() {
 		own := orderKey{t, s.at.partition, s.by}
 		for _, earlier := range []*Send{ahead[own], ahead[orderKey{t, s.at.partition, nil}]} {
 			if earlier != nil && s.at.offset <= earlier.at.offset {
-				j.found(ErrReordered, s.place(), "%q of %s is at %s, though it was sent after %q of %s, which is at %d",
+				c.found(ErrReordered, s.place(), "%q of %s is at %s, though it was sent after %q of %s, which is at %d",
 					s.record.id, s.by.name, t.where(s.at), earlier.record.id, earlier.by.name, earlier.at.offset)
 				break
 			}

@@ -8,31 +8,31 @@ import (
 
 // checkIsolation checks that reading a copy written by t was not a dirty read. certain is false if t is only the
 // most lenient of several possible origins.
-func (j *checker) checkIsolation(s *logCopy, t *Transaction, certain bool) {
+func (c *checker) checkIsolation(s *logCopy, t *Transaction, certain bool) {
 	r := s.record
 	switch {
 	case t.aborted != 0:
-		j.found(ErrDirtyRead, s.place(), "%s read %q at %s, though %s was aborted", s.readers[0].name, r.id, s.where(), t.name())
+		c.found(ErrDirtyRead, s.place(), "%s read %q at %s, though %s was aborted", s.readers[0].name, r.id, s.where(), t.name())
 	case s.first < cmp.Or(t.commitRequested, never):
-		j.found(ErrDirtyRead, s.place(), "%s read %q at %s, though %s had not asked to commit", s.readers[0].name, r.id, s.where(), t.name())
-	case certain && j.commitEvidence[t] == nil:
-		j.commitEvidence[t] = s
+		c.found(ErrDirtyRead, s.place(), "%s read %q at %s, though %s had not asked to commit", s.readers[0].name, r.id, s.where(), t.name())
+	case certain && c.commitEvidence[t] == nil:
+		c.commitEvidence[t] = s
 	}
 	if t.aborted != 0 || t.commitRequested == 0 {
-		j.uncommitted[s] = true
+		c.uncommitted[s] = true
 	}
 }
 
 // checkAtomicity finds transactions of which one record was read and another one is missing.
-func (j *checker) checkAtomicity() {
-	for _, t := range j.transactions {
-		s, reader := j.findMissingSend(t)
+func (c *checker) checkAtomicity() {
+	for _, t := range c.transactions {
+		s, reader := c.findMissingSend(t)
 		if s == nil {
 			continue
 		}
-		j.absent[t] = true
-		if there := j.commitEvidence[t]; there != nil && there.record != s.record {
-			j.found(ErrHalfTransaction, s.place(), "of %s, %q is at %s, but %s found no %q at %s",
+		c.absent[t] = true
+		if there := c.commitEvidence[t]; there != nil && there.record != s.record {
+			c.found(ErrHalfTransaction, s.place(), "of %s, %q is at %s, but %s found no %q at %s",
 				t.name(), there.record.id, there.where(), reader.name, s.record.id, s.record.topic.where(s.at))
 		}
 	}
@@ -40,10 +40,10 @@ func (j *checker) checkAtomicity() {
 
 // findMissingSend returns an acknowledged send of the transaction that a finished reader did not get, and that reader, or
 // nils.
-func (j *checker) findMissingSend(t *Transaction) (*Send, *Reader) {
+func (c *checker) findMissingSend(t *Transaction) (*Send, *Reader) {
 	for _, s := range t.sends {
 		for _, f := range s.record.topic.finishes {
-			if max(cmp.Or(s.acked, never), s.readableAt()) < f.reported && !s.expendable && !j.wasDelivered(f.reader, s) {
+			if max(cmp.Or(s.acked, never), s.readableAt()) < f.reported && !s.expendable && !c.wasDelivered(f.reader, s) {
 				return s, f.reader
 			}
 		}
@@ -51,12 +51,12 @@ func (j *checker) findMissingSend(t *Transaction) (*Send, *Reader) {
 	return nil, nil
 }
 
-func (j *checker) hasCommitted(t *Transaction) bool {
-	return t.committed != 0 || j.commitEvidence[t] != nil
+func (c *checker) hasCommitted(t *Transaction) bool {
+	return t.committed != 0 || c.commitEvidence[t] != nil
 }
 
-func (j *checker) mayHaveCommitted(t *Transaction) bool {
-	return j.hasCommitted(t) || t.commitRequested != 0 && t.aborted == 0 && !j.absent[t]
+func (c *checker) mayHaveCommitted(t *Transaction) bool {
+	return c.hasCommitted(t) || t.commitRequested != 0 && t.aborted == 0 && !c.absent[t]
 }
 
 // progress tracks which offsets of a partition a group has consumed in transactions.
@@ -70,35 +70,35 @@ type progress struct {
 }
 
 // checkInputs finds input records that a group has processed twice, or skipped.
-func (j *checker) checkInputs() {
+func (c *checker) checkInputs() {
 	var all []*progress
 	of := map[source]*progress{}
-	for _, t := range j.transactions {
+	for _, t := range c.transactions {
 		for _, in := range t.inputs {
 			p := of[in.source]
 			if p == nil {
 				p = &progress{source: in.source, by: map[int64]*Transaction{}, from: in.offset, to: -1}
 				of[in.source], all = p, append(all, p)
 			}
-			j.consume(p, in.offset, t)
+			c.consume(p, in.offset, t)
 		}
 	}
 	if len(all) > 0 {
-		j.checkSkippedInputs(all)
+		c.checkSkippedInputs(all)
 	}
 }
 
-func (j *checker) consume(p *progress, offset int64, t *Transaction) {
+func (c *checker) consume(p *progress, offset int64, t *Transaction) {
 	before := p.by[offset]
 	p.from = min(p.from, offset)
 	switch {
-	case j.hasCommitted(t):
-		if before != nil && before != t && j.hasCommitted(before) {
-			j.found(ErrRepeatedInput, place{p.topic.name, position{p.partition, offset}, t.by.name}, "group %s consumed %s in %s and again in %s",
+	case c.hasCommitted(t):
+		if before != nil && before != t && c.hasCommitted(before) {
+			c.found(ErrRepeatedInput, place{p.topic.name, position{p.partition, offset}, t.by.name}, "group %s consumed %s in %s and again in %s",
 				p.group, p.topic.where(position{p.partition, offset}), before.name(), t.name())
 		}
 		p.by[offset], p.to = t, max(p.to, offset)
-	case j.mayHaveCommitted(t):
+	case c.mayHaveCommitted(t):
 		p.by[offset] = cmp.Or(before, t)
 	default:
 		p.by[offset] = before
@@ -107,20 +107,20 @@ func (j *checker) consume(p *progress, offset int64, t *Transaction) {
 
 // checkSkippedInputs finds gaps in the committed inputs. Markers and aborted records also take offsets, so a gap
 // counts only if some report shows a record at that offset.
-func (j *checker) checkSkippedInputs(all []*progress) {
+func (c *checker) checkSkippedInputs(all []*progress) {
 	known := map[topicPartition][]int64{}
 	note := func(r *record, at position) {
-		if in := (topicPartition{r.topic.name, at.partition}); !r.expendable && !j.lost[r] {
+		if in := (topicPartition{r.topic.name, at.partition}); !r.expendable && !c.lost[r] {
 			known[in] = append(known[in], at.offset)
 		}
 	}
-	for _, s := range j.acks {
-		if s.guaranteedAt() != never && !j.gone[s] {
+	for _, s := range c.acks {
+		if s.guaranteedAt() != never && !c.gone[s] {
 			note(s.record, s.at)
 		}
 	}
-	for _, s := range j.sightings {
-		if j.isValid(s) {
+	for _, s := range c.sightings {
+		if c.isValid(s) {
 			note(s.record, s.at)
 		}
 	}
@@ -129,7 +129,7 @@ func (j *checker) checkSkippedInputs(all []*progress) {
 		offsets = slices.DeleteFunc(offsets, func(o int64) bool { return o < p.from || o > p.to || p.by[o] != nil })
 		slices.Sort(offsets)
 		for _, o := range slices.Compact(offsets) {
-			j.found(ErrSkippedInput, place{topic: p.topic.name, at: position{p.partition, o}}, "group %s has moved past %s, which no committed transaction consumed", p.group, p.topic.where(position{p.partition, o}))
+			c.found(ErrSkippedInput, place{topic: p.topic.name, at: position{p.partition, o}}, "group %s has moved past %s, which no committed transaction consumed", p.group, p.topic.where(position{p.partition, o}))
 		}
 	}
 }

@@ -49,10 +49,10 @@ type Counts struct {
 
 // Allow excludes kinds of errors from Broken, such as ErrDoubled for a program with at-least-once delivery. Count
 // still includes them.
-func (h *Records) Allow(kinds ...error) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	h.allowed = append(h.allowed, kinds...)
+func (rs *Records) Allow(kinds ...error) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	rs.allowed = append(rs.allowed, kinds...)
 }
 
 // maxErrorsPerKind limits how many errors of one kind Broken returns individually.
@@ -61,13 +61,13 @@ const maxErrorsPerKind = 10
 // Broken checks the history and returns a one-line error for every violation. After the first few of a kind, one
 // error says how many more there are. It may be called at any time: operations in progress do not count as
 // violations.
-func (h *Records) Broken() []error {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (rs *Records) Broken() []error {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
 	var broken, kinds []error
 	found := map[error]int{}
-	h.check(func(kind error, at place, format string, args ...any) {
-		if slices.Contains(h.allowed, kind) {
+	rs.check(func(kind error, at place, format string, args ...any) {
+		if slices.Contains(rs.allowed, kind) {
 			return
 		}
 		if found[kind]++; found[kind] <= maxErrorsPerKind {
@@ -84,18 +84,18 @@ func (h *Records) Broken() []error {
 
 // Count returns the totals for the given topics, or for all topics if none is given. A transaction counts for the
 // topics that it wrote to or consumed. Skipped and repeated inputs count for the consumed topic.
-func (h *Records) Count(topics ...string) Counts {
-	h.mu.Lock()
-	defer h.mu.Unlock()
+func (rs *Records) Count(topics ...string) Counts {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
 	named := func(topic string) bool { return len(topics) == 0 || slices.Contains(topics, topic) }
 	found := map[error]int{}
-	j := h.check(func(kind error, at place, _ string, _ ...any) { found[kind] += oneIf(named(at.topic)) })
+	j := rs.check(func(kind error, at place, _ string, _ ...any) { found[kind] += oneIf(named(at.topic)) })
 	c := Counts{
 		Lost: found[ErrLost], Doubled: found[ErrDoubled], Reordered: found[ErrReordered], Phantoms: found[ErrPhantom],
 		DirtyReads: found[ErrDirtyRead], HalfTransactions: found[ErrHalfTransaction],
 		SkippedInputs: found[ErrSkippedInput], RepeatedInputs: found[ErrRepeatedInput],
 	}
-	for _, t := range h.topics {
+	for _, t := range rs.topics {
 		if !named(t.name) {
 			continue
 		}
@@ -105,7 +105,7 @@ func (h *Records) Count(topics ...string) Counts {
 			c.Read += oneIf(slices.ContainsFunc(r.sightings, j.isValid))
 		}
 	}
-	for _, t := range h.transactions {
+	for _, t := range rs.transactions {
 		if len(topics) == 0 || slices.ContainsFunc(t.sends, func(s *Send) bool { return named(s.record.topic.name) }) ||
 			slices.ContainsFunc(t.inputs, func(in input) bool { return named(in.topic.name) }) {
 			c.Committed += oneIf(t.committed != 0)
@@ -117,10 +117,10 @@ func (h *Records) Count(topics ...string) Counts {
 }
 
 // Lost returns the sorted ids of all records of a topic that are lost in the sense of [ErrLost], even if that is allowed.
-func (h *Records) Lost(topic string) (ids []string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	for r := range h.check(func(error, place, string, ...any) {}).lost {
+func (rs *Records) Lost(topic string) (ids []string) {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	for r := range rs.check(func(error, place, string, ...any) {}).lost {
 		if r.topic.name == topic {
 			ids = append(ids, r.id)
 		}

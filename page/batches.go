@@ -222,13 +222,13 @@ func withoutUserData(lines []line) []line {
 }
 
 // happen adds a happening to the history of the batches that it concerns in a log.
-func (t *run) happen(p *part, l *replicaLog, h happening, m message) {
+func (r *run) happen(p *part, l *replicaLog, h happening, m message) {
 	followed := false
 	for b := range p.batchesIn(l, h.span) {
 		b.add(h)
-		followed = followed || b == t.guide.followed
+		followed = followed || b == r.guide.followed
 	}
 	if followed {
-		t.tellMessage(p, m, h.ms)
+		r.tellMessage(p, m, h.ms)
 	}
 }

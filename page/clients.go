@@ -158,8 +158,8 @@ type send struct {
 }
 
 // noteSend takes an entry about a record of an own producer.
-func (t *run) noteSend(e *trace.Entry, ms float64) {
-	tr := &t.traffic
+func (r *run) noteSend(e *trace.Entry, ms float64) {
+	tr := &r.traffic
 	p, s := tr.producer(e.Client), tr.sends[e.Text]
 	if e.Kind == trace.Sent {
 		if len(tr.sends) >= maxSends {

@@ -19,29 +19,29 @@ import (
 // code in this file takes them from run.image, which during an event is the metadata right after that decision.
 
 // patchFor returns the patch for an event.
-func (t *run) patchFor(e brokersim.Event) tree {
-	patch := fold(t.now, e)
-	if t.image == nil {
+func (r *run) patchFor(e brokersim.Event) tree {
+	patch := fold(r.now, e)
+	if r.image == nil {
 		return patch
 	}
-	topic := t.image.TopicByName(e.Topic)
+	topic := r.image.TopicByName(e.Topic)
 	switch group := payload.Of[payload.Group](e.Data).ID; {
 	case e.Kind == event.TopicCreated || e.Kind == event.TopicExtended:
-		return t.missingPartitions(topic)
+		return r.missingPartitions(topic)
 	case e.Kind == event.LeaderElected || e.Kind == event.LeaderLost:
 		if part := child(patch["parts"], partition(e.Topic, e.Part)); part != nil && topic != nil && int(e.Part) < len(topic.Partitions) {
 			p := topic.Partitions[e.Part]
 			part["isr"], part["elr"] = ids(p.ISR), ids(p.ELR)
 		}
 	case group != "" && e.Kind != event.GroupDeleted:
-		if meta := t.groupMetadata(group); meta != nil {
-			if changes := t.groupPatch(group, meta); changes != nil {
+		if meta := r.groupMetadata(group); meta != nil {
+			if changes := r.groupPatch(group, meta); changes != nil {
 				return nest(changes, "groups", group)
 			}
-			if child(t.unchangedGroup["groups"], group) == nil {
-				t.unchangedGroup = nest(tree{}, "groups", group)
+			if child(r.unchangedGroup["groups"], group) == nil {
+				r.unchangedGroup = nest(tree{}, "groups", group)
 			}
-			return t.unchangedGroup
+			return r.unchangedGroup
 		}
 	}
 	return patch
@@ -49,23 +49,23 @@ func (t *run) patchFor(e brokersim.Event) tree {
 
 // addTopic adds a topic to the state if the named partition is missing. That happens if the topic comes from a data
 // directory, so that no event has created it.
-func (t *run) addTopic(topic, part string, image *metadata.Image) {
-	if image == nil || t.now.at("parts", part) != nil {
+func (r *run) addTopic(topic, part string, image *metadata.Image) {
+	if image == nil || r.now.at("parts", part) != nil {
 		return
 	}
-	if patch := t.missingPartitions(image.TopicByName(topic)); patch != nil {
-		t.append(line{Set: patch})
+	if patch := r.missingPartitions(image.TopicByName(topic)); patch != nil {
+		r.append(line{Set: patch})
 	}
 }
 
-func (t *run) missingPartitions(topic *metadata.Topic) tree {
+func (r *run) missingPartitions(topic *metadata.Topic) tree {
 	if topic == nil || metadata.InternalTopic(topic.Name) {
 		return nil
 	}
 	parts := tree{}
 	for i, p := range topic.Partitions {
 		name := partition(topic.Name, int32(i))
-		if t.now.at("parts", name) != nil {
+		if r.now.at("parts", name) != nil {
 			continue
 		}
 		part := tree{
@@ -94,12 +94,12 @@ type decodedGroup struct {
 	shown  bool              // the state has this metadata
 }
 
-func (t *run) groupMetadata(id string) *consumergroup.Metadata {
-	if t.image == nil {
+func (r *run) groupMetadata(id string) *consumergroup.Metadata {
+	if r.image == nil {
 		return nil
 	}
-	stored, ok := t.image.Group(id)
-	if d := &t.decodedGroup; ok && (d.meta == nil || d.id != id || d.offset != stored.Offset) {
+	stored, ok := r.image.Group(id)
+	if d := &r.decodedGroup; ok && (d.meta == nil || d.id != id || d.offset != stored.Offset) {
 		meta, err := d.cache.Of(stored)
 		if err != nil || meta == nil {
 			return nil
@@ -109,7 +109,7 @@ func (t *run) groupMetadata(id string) *consumergroup.Metadata {
 	if !ok {
 		return nil
 	}
-	return t.decodedGroup.meta
+	return r.decodedGroup.meta
 }
 
 // memberNames returns the name of each member, by id. It is the name that the trace uses for the client, with a
@@ -134,15 +134,15 @@ func memberNames(members []consumergroup.Member) map[string]string {
 }
 
 // groupPatch returns the changes of the group that was decoded last, or nil.
-func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
-	if t.decodedGroup.shown && t.now.at("groups", id, "broker") == t.groupCoordinator(id) {
+func (r *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
+	if r.decodedGroup.shown && r.now.at("groups", id, "broker") == r.groupCoordinator(id) {
 		return nil
 	}
-	t.decodedGroup.shown = true
-	oldNames, _ := t.now.at("groups", id, "names").(nameList)
+	r.decodedGroup.shown = true
+	oldNames, _ := r.now.at("groups", id, "names").(nameList)
 	owners, sharers, names := tree{}, tree{}, make([]string, 0, len(meta.Members))
 	for _, m := range meta.Members {
-		name := t.decodedGroup.names[m.ID]
+		name := r.decodedGroup.names[m.ID]
 		names = append(names, name)
 		owned, _ := meta.Owned(m)
 		for topic, partitions := range owned {
@@ -158,7 +158,7 @@ func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
 	}
 	now := tree{
 		"state": meta.State.String(), "generation": int64(meta.Generation), "members": int64(len(names)),
-		"names": oldNames.replacedBy(names), "owners": owners, "broker": t.groupCoordinator(id),
+		"names": oldNames.replacedBy(names), "owners": owners, "broker": r.groupCoordinator(id),
 	}
 	if meta.Type != consumergroup.ClassicGroup {
 		now["kind"] = meta.Type.String()
@@ -166,16 +166,16 @@ func (t *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
 	if meta.Type == consumergroup.ShareGroup {
 		now["sharers"] = sharers
 	}
-	before := maps.Clone(child(t.now["groups"], id))
+	before := maps.Clone(child(r.now["groups"], id))
 	delete(before, "read") // offsets and locks are no part of the group's metadata
 	delete(before, "locks")
 	return diff(before, now)
 }
 
 // groupCoordinator returns the broker that leads the group's partition of __consumer_offsets, or -1.
-func (t *run) groupCoordinator(id string) int64 {
-	if t.image != nil {
-		if topic := t.image.TopicByName(metadata.OffsetsTopic); topic != nil {
+func (r *run) groupCoordinator(id string) int64 {
+	if r.image != nil {
+		if topic := r.image.TopicByName(metadata.OffsetsTopic); topic != nil {
 			return int64(topic.Partitions[metadata.GroupPartition(id, len(topic.Partitions))].Leader)
 		}
 	}
@@ -186,16 +186,16 @@ func (t *run) groupCoordinator(id string) int64 {
 const memberIDSuffix = 23
 
 // withMemberNames returns an event whose narration names clients, and not member ids.
-func (t *run) withMemberNames(e brokersim.Event) brokersim.Event {
+func (r *run) withMemberNames(e brokersim.Event) brokersim.Event {
 	g := payload.Of[payload.Group](e.Data)
 	if g.ID == "" {
 		return e
 	}
-	known := t.groupMetadata(g.ID) != nil
+	known := r.groupMetadata(g.ID) != nil
 	_, hasClient := e.Data["client"] // the client id may be empty
 	e.Data = maps.Clone(e.Data)
 	for field, id := range map[string]string{"member": g.Member, "leader": g.Leader} {
-		if name := t.decodedGroup.names[id]; known && name != "" {
+		if name := r.decodedGroup.names[id]; known && name != "" {
 			e.Data[field] = name
 		} else if hasClient && field == "member" && g.Type != "" { // The id is random.
 			e.Data[field] = shorten(cmp.Or(g.Client, trace.Unnamed))
@@ -213,13 +213,13 @@ func (t *run) withMemberNames(e brokersim.Event) brokersim.Event {
 }
 
 // isMember reports whether a client, or one of several with its name, owns a partition as a member of some group.
-func (t *run) isMember(client, part string) bool {
+func (r *run) isMember(client, part string) bool {
 	isClient := func(member any) bool {
 		numbered, _ := member.(string)
 		name, _, _ := strings.Cut(numbered, " #")
 		return numbered == client || name == client
 	}
-	for _, group := range child(tree(t.now), "groups") {
+	for _, group := range child(tree(r.now), "groups") {
 		if sharers, _ := child(group, "sharers")[part].([]any); isClient(child(group, "owners")[part]) || slices.ContainsFunc(sharers, isClient) {
 			return true
 		}

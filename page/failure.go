@@ -33,26 +33,26 @@ func (r *Recorder) Fail(last uint64, rules ...error) {
 	t.fail(last, violations)
 }
 
-func (t *run) fail(last uint64, violations []violation) {
-	t.endSeries()
-	t.flush(false)
-	t.failure = &failure{Schedule: t.schedule}
+func (r *run) fail(last uint64, violations []violation) {
+	r.endSeries()
+	r.flush(false)
+	r.failure = &failure{Schedule: r.schedule}
 	ms := 0.0
-	for _, l := range t.lines {
+	for _, l := range r.lines {
 		if ms = l.MS; l.Seq != 0 && l.Seq <= last {
-			t.open = l.N
+			r.open = l.N
 		}
 	}
 	lines := make([]line, len(violations))
 	for i, v := range violations { // first all of them, so that the scoreboard is complete at the first line
-		lines[i] = t.lineFor(v, ms)
+		lines[i] = r.lineFor(v, ms)
 	}
 	for i, l := range lines {
 		if i == 0 {
-			l.Chapter, t.failure = "Result", &failure{t.schedule, violations[0].client}
+			l.Chapter, r.failure = "Result", &failure{r.schedule, violations[0].client}
 		}
-		if n := t.narrate(l); i == 0 {
-			t.open = n
+		if n := r.narrate(l); i == 0 {
+			r.open = n
 		}
 	}
 }
@@ -91,22 +91,22 @@ func violationOf(err error) violation {
 }
 
 // lineFor returns the line for a violation, and marks its records.
-func (t *run) lineFor(v violation, ms float64) line {
+func (r *run) lineFor(v violation, ms float64) line {
 	l := line{
-		MS: ms, Kind: "rule.broken", Part: t.now.partitionNamedIn(v.text), Cause: t.open, Say: v.text, Step: v.text,
+		MS: ms, Kind: "rule.broken", Part: r.now.partitionNamedIn(v.text), Cause: r.open, Say: v.text, Step: v.text,
 		Why: "This must never happen, even under faults. Step back to see what led to it.",
 	}
-	for _, p := range t.traffic.parts {
+	for _, p := range r.traffic.parts {
 		if p.name == v.part {
-			t.explain(&l, p, v)
+			r.explain(&l, p, v)
 		}
 	}
 	return l
 }
 
 // explain completes the line of a violation that is about records of a partition.
-func (t *run) explain(l *line, p *part, v violation) {
-	tr, log := &t.traffic, p.leaderLog()
+func (r *run) explain(l *line, p *part, v violation) {
+	tr, log := &r.traffic, p.leaderLog()
 	l.Part, l.Record = p.name, p.recordAt(log, v.first)
 	tr.change(p, l.MS)
 	for b := range p.batchesIn(log, span{v.first - visibleCells, v.first + visibleCells}) {
@@ -131,11 +131,11 @@ func (t *run) explain(l *line, p *part, v violation) {
 			for b := range p.batchesOf(epoch, s) {
 				if b.notable = true; b.marker != "" || b.aborted {
 					tr.lostCount -= min(s.next, b.next) - max(s.first, b.first)
-				} else if why, cause := t.explainSkip(p, b, s); why != "" && b.first <= v.first {
+				} else if why, cause := r.explainSkip(p, b, s); why != "" && b.first <= v.first {
 					l.Why, l.Cause = why, cause
 				}
 			}
-			t.markLost(p, epoch, s, "unprocessed", l.MS)
+			r.markLost(p, epoch, s, "unprocessed", l.MS)
 		}
 	}
 }
@@ -143,7 +143,7 @@ func (t *run) explain(l *line, p *part, v violation) {
 // explainSkip adds to the history of unprocessed records what has followed the commit that passed them: the death of
 // its client, and the next owner's start beyond them. If that client was killed, it returns a sentence that says so, and
 // the line of the kill.
-func (t *run) explainSkip(p *part, b *batch, s span) (why string, cause int) {
+func (r *run) explainSkip(p *part, b *batch, s span) (why string, cause int) {
 	var commit *happening
 	for _, h := range b.history {
 		if h.what == "committed" && h.first < s.next && s.first < h.next && commit == nil {
@@ -153,7 +153,7 @@ func (t *run) explainSkip(p *part, b *batch, s span) (why string, cause int) {
 	if commit == nil {
 		return "", 0
 	}
-	for _, l := range t.lines {
+	for _, l := range r.lines {
 		if l.Kind == "client.killed" && clientOf(l.On) == commit.client && l.MS >= commit.ms {
 			b.add(happening{span: s, ms: l.MS, what: "killed", client: commit.client})
 			why, cause = fmt.Sprintf("%s committed offset %d, and was killed before it had processed %d. Commit only after processing.",

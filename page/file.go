@@ -115,17 +115,17 @@ func (r *Recorder) recording() recording {
 
 // openingLine returns the line that the viewer shows first: the line set by Fail, the first step of an example, or
 // else the first election that has a cause, such as a crash. Otherwise it returns 0, which stands for the newest line.
-func (t *run) openingLine() int {
-	if t.open != 0 {
-		return t.open
+func (r *run) openingLine() int {
+	if r.open != 0 {
+		return r.open
 	}
-	i := slices.IndexFunc(t.lines, func(l line) bool {
-		return l.Step != "" && (t.example || l.Kind == string(event.LeaderElected) && l.Cause != 0)
+	i := slices.IndexFunc(r.lines, func(l line) bool {
+		return l.Step != "" && (r.example || l.Kind == string(event.LeaderElected) && l.Cause != 0)
 	})
 	if i < 0 {
 		return 0
 	}
-	return t.lines[i].N
+	return r.lines[i].N
 }
 
 // assemble builds the HTML page from the assets and the recording. Its Content-Security-Policy allows only

@@ -12,57 +12,57 @@ const maxDetailedParts = 64
 
 // flush adds a line with the changes that the trace has reported since the last flush, if there are any. If
 // withMessages is set, the line also has the newest message of each kind.
-func (t *run) flush(withMessages bool) {
-	tr := &t.traffic
+func (r *run) flush(withMessages bool) {
+	tr := &r.traffic
 	if tr.changedAt < 0 && !tr.groupsMoved {
 		return
 	}
 	l := line{MS: tr.newestAt, Set: tree{}}
 	detailed := 0
 	for _, p := range tr.changedParts {
-		if p.changed = false; t.now.at("parts", p.name) == nil {
+		if p.changed = false; r.now.at("parts", p.name) == nil {
 			continue
 		}
-		setAt(l.Set, t.partPatch(p), "parts", p.name)
+		setAt(l.Set, r.partPatch(p), "parts", p.name)
 		if len(p.batches) > 0 {
 			detailed++
-			l.Batches = t.appendBatches(l.Batches, p, detailed <= maxDetailedParts)
+			l.Batches = r.appendBatches(l.Batches, p, detailed <= maxDetailedParts)
 		}
 	}
 	for name, p := range tr.producers {
 		if p.changed {
-			setAt(l.Set, diff(child(t.now["producers"], name), p.tree()), "producers", name)
+			setAt(l.Set, diff(child(r.now["producers"], name), p.tree()), "producers", name)
 			p.changed = false
 		}
 	}
 	for name, c := range tr.consumers {
 		if c.changed {
-			setAt(l.Set, diff(child(t.now["consumers"], name), c.tree()), "consumers", name)
+			setAt(l.Set, diff(child(r.now["consumers"], name), c.tree()), "consumers", name)
 			c.changed = false
 		}
 	}
-	for id, patch := range t.groupPatches() {
+	for id, patch := range r.groupPatches() {
 		setAt(l.Set, patch.(tree), "groups", id)
 	}
-	if t.routineSeries.set != nil {
-		l.Set["transactions"], t.routineSeries.set = t.routineSeries.set["transactions"], nil
+	if r.routineSeries.set != nil {
+		l.Set["transactions"], r.routineSeries.set = r.routineSeries.set["transactions"], nil
 	}
-	if t.guide.ready || t.now["score"] != nil { // a cluster that is still starting has no scoreboard
-		totals := tree{"score": t.score(), "lost": append([]recordID{}, tr.lost...)}
-		merge(l.Set, diff(tree{"score": t.now["score"], "lost": t.now["lost"]}, totals))
+	if r.guide.ready || r.now["score"] != nil { // a cluster that is still starting has no scoreboard
+		totals := tree{"score": r.score(), "lost": append([]recordID{}, tr.lost...)}
+		merge(l.Set, diff(tree{"score": r.now["score"], "lost": r.now["lost"]}, totals))
 	}
 	if withMessages {
 		l.Messages, l.Of = tr.newestMessages(), tr.messageCount
 	}
 	tr.changedAt, tr.changedParts, tr.messages, tr.messageCount = -1, tr.changedParts[:0], [messageKinds]numbered{}, 0
 	if len(l.Set) > 0 || l.Batches != nil || l.Messages != nil {
-		t.append(l)
+		r.append(l)
 	}
 }
 
 // partPatch returns the changes of a partition's logs, or nil.
-func (t *run) partPatch(p *part) tree {
-	before, patch, logs := child(t.now["parts"], p.name), tree{}, tree{}
+func (r *run) partPatch(p *part) tree {
+	before, patch, logs := child(r.now["parts"], p.name), tree{}, tree{}
 	for _, l := range p.logs {
 		if id := key(l.broker); l.changed {
 			if change := diff(child(before["logs"], id), p.tree(l)); change != nil {
@@ -84,11 +84,11 @@ func (t *run) partPatch(p *part) tree {
 }
 
 // appendBatches appends the changed batches of a partition that are worth their space. A short run has them all.
-func (t *run) appendBatches(views []batchView, p *part, visible bool) []batchView {
-	tr, newer := &t.traffic, int64(0)
+func (r *run) appendBatches(views []batchView, p *part, visible bool) []batchView {
+	tr, newer := &r.traffic, int64(0)
 	for _, b := range slices.Backward(p.batches) {
 		if b.changed && (b.written || b.notable || visible && newer < visibleCells || tr.writing.take(1, tr.newestAt)) {
-			views = append(views, p.view(b, t.example))
+			views = append(views, p.view(b, r.example))
 		}
 		newer += b.next - b.first
 	}
@@ -96,21 +96,21 @@ func (t *run) appendBatches(views []batchView, p *part, visible bool) []batchVie
 }
 
 // groupPatches returns the changes of the groups' offsets, locks and group coordinators, by group.
-func (t *run) groupPatches() tree {
-	tr, patches := &t.traffic, tree{}
+func (r *run) groupPatches() tree {
+	tr, patches := &r.traffic, tree{}
 	for at := range tr.changedOffsets {
-		if t.now.at("parts", at.part.name) != nil {
+		if r.now.at("parts", at.part.name) != nil {
 			merge(patches, nest(at.part.committed[at.group].offset, at.group, "read", at.part.name))
-			tr.groupsMoved = tr.groupsMoved || t.now.at("groups", at.group) == nil
+			tr.groupsMoved = tr.groupsMoved || r.now.at("groups", at.group) == nil
 		}
 	}
 	clear(tr.changedOffsets)
-	t.addLockPatches(patches)
+	r.addLockPatches(patches)
 	if tr.groupsMoved {
 		tr.groupsMoved = false
-		for _, groups := range []tree{child(tree(t.now), "groups"), patches} {
+		for _, groups := range []tree{child(tree(r.now), "groups"), patches} {
 			for id := range groups {
-				if broker := t.groupCoordinator(id); t.now.at("groups", id, "broker") != broker {
+				if broker := r.groupCoordinator(id); r.now.at("groups", id, "broker") != broker {
 					merge(patches, nest(broker, id, "broker"))
 				}
 			}
@@ -120,8 +120,8 @@ func (t *run) groupPatches() tree {
 }
 
 // score returns the scoreboard: an example's own counts, or else what the brokers and a test's histories know.
-func (t *run) score() []trace.Count {
-	tr := &t.traffic
+func (r *run) score() []trace.Count {
+	tr := &r.traffic
 	if tr.score != nil {
 		counts := tr.score()
 		for i, c := range counts {

@@ -35,8 +35,8 @@ func errorName(err error) string {
 }
 
 // tellAppend begins to follow a batch that a leader has just received, if it is the one that is wanted.
-func (t *run) tellAppend(p *part, b *batch, m message, duplicate bool, ms float64) {
-	g := &t.guide
+func (r *run) tellAppend(p *part, b *batch, m message, duplicate bool, ms float64) {
+	g := &r.guide
 	w := g.wanted
 	g.written = p.name
 	if w == nil || w.part != "" && w.part != p.name || w.broker != "" && w.broker != key(m.Broker) || p.log(m.Broker).newestEpoch() < w.epoch {
@@ -57,12 +57,12 @@ func (t *run) tellAppend(p *part, b *batch, m message, duplicate bool, ms float6
 	if duplicate {
 		why = fmt.Sprintf("Broker %d recognizes the batch by its sequence number. It already has %s, and appends no second copy.", m.Broker, offsets)
 	}
-	t.tellStep(p, m, line{MS: ms, Step: step, Why: why, Cause: w.cause})
+	r.tellStep(p, m, line{MS: ms, Step: step, Why: why, Cause: w.cause})
 }
 
 // tellMessage adds a step for a message about the followed batch, unless one of its kind was shown.
-func (t *run) tellMessage(p *part, m message, ms float64) {
-	g := &t.guide
+func (r *run) tellMessage(p *part, m message, ms float64) {
+	g := &r.guide
 	if g.shown[m.Kind] {
 		return
 	}
@@ -80,8 +80,8 @@ func (t *run) tellMessage(p *part, m message, ms float64) {
 		if g.followed.acks == -1 {
 			step = fmt.Sprintf("The high watermark is %d, and the ack is sent", hw)
 			why = fmt.Sprintf("Every replica in the ISR has %s. Records below the high watermark are committed.", offsets)
-			t.flush(false)
-			ask = acknowledgementQuestion(t.now, p.name)
+			r.flush(false)
+			ask = acknowledgementQuestion(r.now, p.name)
 		}
 	case errorMessage:
 		step = fmt.Sprintf("Broker %d cannot acknowledge %s", m.Broker, offsets)
@@ -98,40 +98,40 @@ func (t *run) tellMessage(p *part, m message, ms float64) {
 	default:
 		return
 	}
-	t.tellStep(p, m, line{MS: ms, Step: step, Why: why, Ask: ask})
+	r.tellStep(p, m, line{MS: ms, Step: step, Why: why, Ask: ask})
 }
 
 // tellStep completes and adds the line for a message about the followed batch.
-func (t *run) tellStep(p *part, m message, l line) {
-	b := t.guide.followed
+func (r *run) tellStep(p *part, m message, l line) {
+	b := r.guide.followed
 	b.notable = true
 	kind, _ := m.Kind.MarshalText()
 	l.Kind, l.Say, l.Part = "message."+string(kind), l.Step, p.name
 	l.Record, l.Messages = &recordID{p.name, b.epoch, b.first}, []message{m}
-	t.narrate(l)
+	r.narrate(l)
 }
 
 // tellTakeover adds a step for a member that continues where another one has committed.
-func (t *run) tellTakeover(p *part, m message, previous string, ms float64) {
-	if !t.guide.ready || !t.guide.allows("takeover", 1) {
+func (r *run) tellTakeover(p *part, m message, previous string, ms float64) {
+	if !r.guide.ready || !r.guide.allows("takeover", 1) {
 		return
 	}
 	step := fmt.Sprintf("%s takes over %s at offset %d", m.Client, p.name, m.First)
-	t.narrate(line{
-		MS: ms, Kind: "message.offset", Part: p.name, Say: step, Step: step, Messages: []message{m}, Cause: t.guide.assigned,
+	r.narrate(line{
+		MS: ms, Kind: "message.offset", Part: p.name, Say: step, Step: step, Messages: []message{m}, Cause: r.guide.assigned,
 		Record: p.recordAt(p.leaderLog(), m.First),
 		Why:    fmt.Sprintf("The group coordinator returns the offset that %s has committed. Earlier records are not fetched again.", previous),
 	})
 }
 
 // tellFirstCommit adds a line when a new leader has committed its first records.
-func (t *run) tellFirstCommit(p *part, l *replicaLog, ms float64) {
-	election, waits := t.guide.elected[p.name]
-	if !waits || l.newestEpoch() != toInt64(t.now.at("parts", p.name, "epoch")) || l.HighWatermark <= l.Epochs[len(l.Epochs)-1][1] {
+func (r *run) tellFirstCommit(p *part, l *replicaLog, ms float64) {
+	election, waits := r.guide.elected[p.name]
+	if !waits || l.newestEpoch() != toInt64(r.now.at("parts", p.name, "epoch")) || l.HighWatermark <= l.Epochs[len(l.Epochs)-1][1] {
 		return
 	}
-	delete(t.guide.elected, p.name)
-	t.narrate(line{
+	delete(r.guide.elected, p.name)
+	r.narrate(line{
 		MS: ms, Kind: "epoch.committed", Part: p.name, Cause: election,
 		Say: fmt.Sprintf("%s: producers continue, the first records of epoch %d are committed", p.name, l.newestEpoch()),
 		Why: "The in-sync replicas have copied them from the leader, so they are acknowledged, and consumers can read them.",
@@ -145,17 +145,17 @@ type removal struct {
 }
 
 // tellRemoval reports that a log has become shorter. A truncation has an event of its own, which follows.
-func (t *run) tellRemoval(p *part, before, now *replicaLog, lost loss, ms float64) {
+func (r *run) tellRemoval(p *part, before, now *replicaLog, lost loss, ms float64) {
 	if now.Truncated {
-		t.guide.removal = removal{p.recordAt(before, now.End), lost}
+		r.guide.removal = removal{p.recordAt(before, now.End), lost}
 		return
 	}
-	t.tellLoss(lost, fmt.Sprintf("Broker %d restarts without %s", now.broker, plural(lost.count, "acknowledged record")), 0, ms)
+	r.tellLoss(lost, fmt.Sprintf("Broker %d restarts without %s", now.broker, plural(lost.count, "acknowledged record")), 0, ms)
 }
 
-func (t *run) tellLoss(lost loss, step string, cause int, ms float64) {
+func (r *run) tellLoss(lost loss, step string, cause int, ms float64) {
 	if lost.count > 0 {
-		t.narrate(line{
+		r.narrate(line{
 			MS: ms, Kind: "record.lost", Part: lost.first.Part, Cause: cause, Record: lost.first, Step: step,
 			Say: fmt.Sprintf("%s: %s acknowledged and lost, from offset %d", lost.first.Part, plural(lost.count, "record"), lost.first.Offset),
 			Why: "The producer got an ack, but no replica has these records any more.",

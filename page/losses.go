@@ -9,7 +9,7 @@ import (
 
 // This file finds the records that disappear from a log, and decides which of them are lost.
 
-func (t *run) notePosition(p *part, e *trace.Entry, ms float64) {
+func (r *run) notePosition(p *part, e *trace.Entry, ms float64) {
 	l := p.log(e.Broker)
 	old := *l
 	l.Log, l.changed, p.minISR = *e.Log, true, e.Log.MinISR
@@ -25,7 +25,7 @@ func (t *run) notePosition(p *part, e *trace.Entry, ms float64) {
 		what = "truncated"
 	}
 	for b := range p.batchesIn(&old, removed) {
-		t.traffic.markNotable(b)
+		r.traffic.markNotable(b)
 		b.add(happening{span: removed, ms: ms, what: what, number: int64(e.Broker)})
 	}
 	var found loss
@@ -36,11 +36,11 @@ func (t *run) notePosition(p *part, e *trace.Entry, ms float64) {
 		for gone := range p.acked[epoch].within(p.unheld(epoch, s)) {
 			found.first = cmp.Or(found.first, &recordID{p.name, epoch, gone.first})
 			found.count += gone.next - gone.first
-			t.markLost(p, epoch, gone, "lost", ms)
+			r.markLost(p, epoch, gone, "lost", ms)
 		}
 	}
-	t.traffic.lostCount += found.count
-	t.tellRemoval(p, &old, l, found, ms)
+	r.traffic.lostCount += found.count
+	r.tellRemoval(p, &old, l, found, ms)
 }
 
 // A loss is the acknowledged records that have disappeared with the last replica that had them.
@@ -57,8 +57,8 @@ func (tr *traffic) markNotable(b *batch) {
 }
 
 // markLost adds records to the list of lost ones. what says how they were lost.
-func (t *run) markLost(p *part, epoch int64, s span, what string, ms float64) {
-	tr := &t.traffic
+func (r *run) markLost(p *part, epoch int64, s span, what string, ms float64) {
+	tr := &r.traffic
 	tr.change(p, ms)
 	for offset := s.first; offset < s.next && len(tr.lost) < maxNotable; offset++ {
 		tr.lost = append(tr.lost, recordID{p.name, epoch, offset})

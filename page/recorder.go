@@ -178,34 +178,34 @@ func (r *Recorder) wakeIfNew(t *run, last int, changedAt float64) {
 }
 
 // narrate adds a line that does not come from an event. The state at that line includes everything up to now.
-func (t *run) narrate(l line) (n int) {
-	t.flush(false)
-	return t.append(l)
+func (r *run) narrate(l line) (n int) {
+	r.flush(false)
+	return r.append(l)
 }
 
-func (t *run) append(l line) (n int) {
-	t.last++
-	l.N = t.last
-	if len(t.lines) > 0 {
-		l.MS = max(l.MS, t.lines[len(t.lines)-1].MS) // an event gets its time before it waits for the mutex
+func (r *run) append(l line) (n int) {
+	r.last++
+	l.N = r.last
+	if len(r.lines) > 0 {
+		l.MS = max(l.MS, r.lines[len(r.lines)-1].MS) // an event gets its time before it waits for the mutex
 	}
-	merge(tree(t.now), l.Set)
+	merge(tree(r.now), l.Set)
 	l.weight = l.weigh()
-	t.lines, t.weight = append(t.lines, l), t.weight+l.weight
-	if t.weight > maxLines {
-		t.forgetOldLines()
+	r.lines, r.weight = append(r.lines, l), r.weight+l.weight
+	if r.weight > maxLines {
+		r.forgetOldLines()
 	}
 	return l.N
 }
 
-func (t *run) forgetOldLines() {
-	start, old := t.start.clone(), 0
-	for ; t.weight > maxLines*3/4 && old < len(t.lines)-1; old++ {
-		merge(tree(start), t.lines[old].Set)
-		t.weight -= t.lines[old].weight
+func (r *run) forgetOldLines() {
+	start, old := r.start.clone(), 0
+	for ; r.weight > maxLines*3/4 && old < len(r.lines)-1; old++ {
+		merge(tree(start), r.lines[old].Set)
+		r.weight -= r.lines[old].weight
 	}
-	t.start, t.lines = start, slices.Clone(t.lines[old:])
-	maps.DeleteFunc(t.lineOfEvent, func(_ uint64, n int) bool { return n < t.lines[0].N })
+	r.start, r.lines = start, slices.Clone(r.lines[old:])
+	maps.DeleteFunc(r.lineOfEvent, func(_ uint64, n int) bool { return n < r.lines[0].N })
 }
 
 // After yields the number and the JSON of each line of the newest run after line n, and waits for more lines
@@ -274,9 +274,9 @@ func (r *Recorder) next(n int) (lines []line, changed <-chan struct{}, due <-cha
 }
 
 // since returns the milliseconds since the first event, to the microsecond.
-func (t *run) since(at time.Time) float64 {
-	if t.zero.IsZero() {
-		t.zero = at
+func (r *run) since(at time.Time) float64 {
+	if r.zero.IsZero() {
+		r.zero = at
 	}
-	return float64(max(0, at.Sub(t.zero)).Microseconds()) / 1000
+	return float64(max(0, at.Sub(r.zero)).Microseconds()) / 1000
 }

@@ -12,38 +12,38 @@ type locks struct {
 	held  map[string]int64
 }
 
-func (t *run) noteSettled(p *part, e *trace.Entry, ms float64) {
+func (r *run) noteSettled(p *part, e *trace.Entry, ms float64) {
 	m := message{Kind: settleMessage, Part: p.name, Broker: e.Broker, Client: e.Client, First: e.Next}
-	t.traffic.count(m)
-	if t.moveOffset(p, e.Group, happening{ms: ms, what: "final", client: e.Client, number: e.Next}) {
-		t.tellMessage(p, m, ms)
+	r.traffic.count(m)
+	if r.moveOffset(p, e.Group, happening{ms: ms, what: "final", client: e.Client, number: e.Next}) {
+		r.tellMessage(p, m, ms)
 	}
 }
 
-func (t *run) noteLocks(p *part, e *trace.Entry, ms float64) {
-	if int64(e.Epoch) < toInt64(t.now.at("parts", p.name, "epoch")) {
+func (r *run) noteLocks(p *part, e *trace.Entry, ms float64) {
+	if int64(e.Epoch) < toInt64(r.now.at("parts", p.name, "epoch")) {
 		return // from a leader that has been replaced
 	}
 	if _, known := p.committed[e.Group]; !known && e.Locks != nil {
-		t.setOffset(p, e.Group, commit{offset: e.Next, ms: ms})
+		r.setOffset(p, e.Group, commit{offset: e.Next, ms: ms})
 	}
-	t.traffic.changedLocks[groupPartition{e.Group, p}] = locks{e.Epoch, e.Locks}
+	r.traffic.changedLocks[groupPartition{e.Group, p}] = locks{e.Epoch, e.Locks}
 }
 
 // addLockPatches adds the changes of the share partitions' locks to the patches of the groups.
-func (t *run) addLockPatches(patches tree) {
-	for at, l := range t.traffic.changedLocks {
-		if t.now.at("parts", at.part.name) == nil || t.groupMetadata(at.group) == nil {
+func (r *run) addLockPatches(patches tree) {
+	for at, l := range r.traffic.changedLocks {
+		if r.now.at("parts", at.part.name) == nil || r.groupMetadata(at.group) == nil {
 			continue
 		}
 		byName := tree{}
 		for id, n := range l.held {
-			if name := t.decodedGroup.names[id]; name != "" {
+			if name := r.decodedGroup.names[id]; name != "" {
 				byName[name] = n
 			}
 		}
-		before, _ := t.now.at("groups", at.group, "locks", at.part.name).(tree)
+		before, _ := r.now.at("groups", at.group, "locks", at.part.name).(tree)
 		setAt(patches, diff(before, tree{"epoch": int64(l.epoch), "by": byName}), at.group, "locks", at.part.name)
 	}
-	clear(t.traffic.changedLocks)
+	clear(r.traffic.changedLocks)
 }

@@ -17,9 +17,9 @@ func emptyState() state {
 	}
 }
 
-func (t state) clone() state {
+func (s state) clone() state {
 	copied := tree{}
-	merge(copied, tree(t))
+	merge(copied, tree(s))
 	return copied
 }
 
@@ -31,9 +31,9 @@ func child(t any, key string) tree {
 }
 
 // partitionNamedIn returns the longest partition name that occurs in a text, or "" if there is none.
-func (t state) partitionNamedIn(text string) string {
+func (s state) partitionNamedIn(text string) string {
 	found := ""
-	parts, _ := t["parts"].(tree)
+	parts, _ := s["parts"].(tree)
 	for name := range parts {
 		if len(name) > len(found) && strings.Contains(text, name) {
 			found = name

@@ -63,13 +63,13 @@ var effects = map[event.Kind]int{
 }
 
 // markStep makes the line of an event a step, if the event is important enough.
-func (t *run) markStep(l *line, e brokersim.Event) {
-	g := &t.guide
+func (r *run) markStep(l *line, e brokersim.Event) {
+	g := &r.guide
 	switch {
 	case !g.ready:
 	case actions[e.Kind]:
 		clear(g.told)
-		if l.Step = headline(e, l.Say); !t.example {
+		if l.Step = headline(e, l.Say); !r.example {
 			l.Chapter = l.Step
 		}
 	case e.Kind == event.EpochStarted && g.wanted != nil && g.wanted.part == l.Part && g.wanted.epoch == int64(payload.Of[payload.EpochStart](e.Data).Epoch):
@@ -95,20 +95,20 @@ func (t *run) markStep(l *line, e brokersim.Event) {
 
 // causeOf returns the line that is shown as the cause of an event. It is the event's own cause, with two exceptions: a
 // broker joins the ISR because it has returned, and a controlled shutdown does not follow from the broker's start.
-func (t *run) causeOf(e brokersim.Event) int {
+func (r *run) causeOf(e brokersim.Event) int {
 	joined := payload.Of[payload.ISRChange](e.Data).Joined
 	switch {
-	case e.Kind == event.ISRGrown && len(joined) == 1 && t.guide.returned[int64(joined[0])] != 0:
-		return t.guide.returned[int64(joined[0])]
+	case e.Kind == event.ISRGrown && len(joined) == 1 && r.guide.returned[int64(joined[0])] != 0:
+		return r.guide.returned[int64(joined[0])]
 	case e.Kind == event.BrokerShuttingDown:
 		return 0
 	}
-	return t.lineOfEvent[e.Cause]
+	return r.lineOfEvent[e.Cause]
 }
 
 // afterEvent updates the run for an event that has become line n.
-func (t *run) afterEvent(e brokersim.Event, name string, n int) {
-	g, tr, l := &t.guide, &t.traffic, &t.lines[len(t.lines)-1]
+func (r *run) afterEvent(e brokersim.Event, name string, n int) {
+	g, tr, l := &r.guide, &r.traffic, &r.lines[len(r.lines)-1]
 	p := tr.parts[brokersim.TopicPartition{Topic: e.Topic, Partition: e.Part}]
 	switch e.Kind {
 	case event.BrokerStarted, event.BrokerResumed:
@@ -136,7 +136,7 @@ func (t *run) afterEvent(e brokersim.Event, name string, n int) {
 			g.wanted.broker = numberOf(e.Node)
 		}
 	case event.LogTruncated:
-		t.tellLoss(g.removal.lost, "", n, l.MS)
+		r.tellLoss(g.removal.lost, "", n, l.MS)
 		g.removal = removal{}
 	case event.ClientKilled:
 		tr.killed[clientOf(e.Node)] = true
@@ -151,13 +151,13 @@ func (t *run) afterEvent(e brokersim.Event, name string, n int) {
 			p.removeLog(numberOf(e.Node))
 		}
 	case event.BrokerDecommissioned, event.TopicDeleted, event.GroupDeleted:
-		t.forgetRemoved(e)
+		r.forgetRemoved(e)
 	}
 }
 
 // forgetRemoved drops what the trace has reported about a broker, topic or group that is gone.
-func (t *run) forgetRemoved(e brokersim.Event) {
-	for at, p := range t.traffic.parts {
+func (r *run) forgetRemoved(e brokersim.Event) {
+	for at, p := range r.traffic.parts {
 		switch {
 		case e.Kind == event.BrokerDecommissioned:
 			p.removeLog(numberOf(e.Node))
@@ -165,8 +165,8 @@ func (t *run) forgetRemoved(e brokersim.Event) {
 			delete(p.committed, payload.Of[payload.Group](e.Data).ID)
 		case at.Topic == e.Topic:
 			p.logs = nil
-			delete(t.traffic.parts, at)
-			delete(t.guide.elected, p.name)
+			delete(r.traffic.parts, at)
+			delete(r.guide.elected, p.name)
 		}
 	}
 }
@@ -248,54 +248,54 @@ func capitalize(text string) string {
 }
 
 // noteNarration takes an entry that describes the run.
-func (t *run) noteNarration(e *trace.Entry, ms float64) {
+func (r *run) noteNarration(e *trace.Entry, ms float64) {
 	l := line{MS: ms, Say: e.Text, Step: capitalize(e.Text), Why: e.Detail}
 	switch e.Kind {
 	case trace.Ready:
-		t.guide.ready, t.guide.wanted = true, &wish{}
-		t.traffic.touch(ms)
+		r.guide.ready, r.guide.wanted = true, &wish{}
+		r.traffic.touch(ms)
 		l.Kind, l.Say, l.Step, l.Chapter = "cluster.ready", "the cluster is ready", "The cluster is running", "Start"
 		l.Why = "Every partition has a leader, which accepts writes, and its followers are in sync."
 	case trace.Named:
-		t.name, t.example = e.Text, true
+		r.name, r.example = e.Text, true
 		return
 	case trace.Scheduled:
-		t.schedule = e.Text
+		r.schedule = e.Text
 		return
 	case trace.Violated:
-		t.fail(t.lastSeen, []violation{violationOf(e.Err)})
+		r.fail(r.lastSeen, []violation{violationOf(e.Err)})
 		return
 	case trace.Controls:
-		clear(t.guide.told)
+		clear(r.guide.told)
 		l.Kind, l.Set = "controls.changed", tree{"controls": *e.Controls}
 		if e.Text == "" {
 			l = line{MS: ms, Set: l.Set}
 		}
 	case trace.Chapter:
-		clear(t.guide.told)
+		clear(r.guide.told)
 		l.Kind, l.Chapter, l.Say = "story.chapter", capitalize(e.Text), e.Detail
 		l.Step, l.Why = splitSentence(e.Detail)
 	case trace.Said:
-		l.Kind, l.Part = "story.said", t.newTopicInUse()
+		l.Kind, l.Part = "story.said", r.newTopicInUse()
 		if e.Detail == "" {
 			l.Step, l.Why = splitSentence(e.Text)
 		}
 	case trace.Verdict:
-		t.guide.ready, t.guide.wanted, t.guide.followed = false, nil, nil
+		r.guide.ready, r.guide.wanted, r.guide.followed = false, nil, nil
 		l.Kind, l.Chapter = "story.verdict", "Result"
-		l.Step, l.Why = t.verdictHeadline(e.Text, ms), e.Text
+		l.Step, l.Why = r.verdictHeadline(e.Text, ms), e.Text
 	default:
 		return
 	}
-	t.narrate(l)
+	r.narrate(l)
 }
 
 // newTopicInUse returns the partition that was written last, if its topic is not the one that the steps have shown.
-func (t *run) newTopicInUse() string {
-	written := t.guide.written
-	for _, l := range slices.Backward(t.lines) {
+func (r *run) newTopicInUse() string {
+	written := r.guide.written
+	for _, l := range slices.Backward(r.lines) {
 		if l.Step != "" && l.Part != "" {
-			if t.now.at("parts", l.Part, "topic") == t.now.at("parts", written, "topic") {
+			if r.now.at("parts", l.Part, "topic") == r.now.at("parts", written, "topic") {
 				return ""
 			}
 			break
@@ -326,8 +326,8 @@ const maxCounts = 4
 
 // verdictHeadline returns the headline for an example's result. If the example has not counted for itself, the
 // figures of the verdict become the scoreboard.
-func (t *run) verdictHeadline(verdict string, ms float64) string {
-	tr := &t.traffic
+func (r *run) verdictHeadline(verdict string, ms float64) string {
+	tr := &r.traffic
 	tr.touch(ms)
 	if found := verdictCount.FindAllStringSubmatch(verdict, -1); tr.score == nil && found != nil {
 		var counts []trace.Count
@@ -337,7 +337,7 @@ func (t *run) verdictHeadline(verdict string, ms float64) string {
 		}
 		tr.score = func() []trace.Count { return counts }
 	}
-	for _, c := range t.score() {
+	for _, c := range r.score() {
 		switch {
 		case c.Label != "lost":
 		case c.N == 0:

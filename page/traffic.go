@@ -72,11 +72,11 @@ func (tr *traffic) change(p *part, ms float64) {
 }
 
 // note passes an entry of the trace on to writes.go, reads.go, shares.go, losses.go or clients.go.
-func (t *run) note(e *trace.Entry, ms float64) {
-	tr := &t.traffic
+func (r *run) note(e *trace.Entry, ms float64) {
+	tr := &r.traffic
 	e.Client = shorten(e.Client)
 	if e.Topic == "" {
-		t.noteGeneral(e, ms)
+		r.noteGeneral(e, ms)
 		return
 	}
 	at := brokersim.TopicPartition{Topic: e.Topic, Partition: e.Partition}
@@ -85,8 +85,8 @@ func (t *run) note(e *trace.Entry, ms float64) {
 		if metadata.InternalTopic(e.Topic) {
 			return
 		}
-		t.addTopic(e.Topic, at.String(), cmp.Or(t.image, e.Image))
-		if t.now.at("parts", at.String()) == nil {
+		r.addTopic(e.Topic, at.String(), cmp.Or(r.image, e.Image))
+		if r.now.at("parts", at.String()) == nil {
 			return // it is deleted
 		}
 		p = &part{name: at.String()}
@@ -95,53 +95,53 @@ func (t *run) note(e *trace.Entry, ms float64) {
 	tr.change(p, ms)
 	switch e.Kind {
 	case trace.Position:
-		t.notePosition(p, e, ms)
+		r.notePosition(p, e, ms)
 	case trace.Appended:
-		t.noteAppend(p, e, ms)
+		r.noteAppend(p, e, ms)
 	case trace.Copied:
-		t.noteCopy(p, e, ms)
+		r.noteCopy(p, e, ms)
 	case trace.Compacted:
 		p.log(e.Broker).addGaps(e.Log.Gaps)
 	case trace.Advanced:
-		t.advance(p, p.log(e.Broker), e.HighWatermark, ms)
+		r.advance(p, p.log(e.Broker), e.HighWatermark, ms)
 	case trace.Answered:
-		t.noteAnswer(p, e, ms)
+		r.noteAnswer(p, e, ms)
 	case trace.Fetched:
-		t.noteFetch(p, e, ms)
+		r.noteFetch(p, e, ms)
 	case trace.Processed:
-		t.noteProcessed(p, e, ms)
+		r.noteProcessed(p, e, ms)
 	case trace.Committed:
-		t.noteCommit(p, e, ms)
+		r.noteCommit(p, e, ms)
 	case trace.Settled:
-		t.noteSettled(p, e, ms)
+		r.noteSettled(p, e, ms)
 	case trace.Locked:
-		t.noteLocks(p, e, ms)
+		r.noteLocks(p, e, ms)
 	case trace.Resumed:
-		t.noteResume(p, e, ms)
+		r.noteResume(p, e, ms)
 	default:
 	}
 }
 
 // noteGeneral takes an entry that is about no partition.
-func (t *run) noteGeneral(e *trace.Entry, ms float64) {
-	tr := &t.traffic
+func (r *run) noteGeneral(e *trace.Entry, ms float64) {
+	tr := &r.traffic
 	switch e.Kind {
 	case trace.Decided:
-		if t.image == nil || e.Image.Offset() > t.image.Offset() {
-			t.image = e.Image
+		if r.image == nil || e.Image.Offset() > r.image.Offset() {
+			r.image = e.Image
 		}
 	case trace.Linked:
 		if tr.killed[e.Client] {
 			delete(tr.killed, e.Client)
-			t.narrate(line{MS: ms, Set: nest(nil, "killed", e.Client)})
+			r.narrate(line{MS: ms, Set: nest(nil, "killed", e.Client)})
 		}
 	case trace.Sent, trace.Acked, trace.GaveUp:
 		tr.touch(ms)
-		t.noteSend(e, ms)
+		r.noteSend(e, ms)
 	case trace.Lost:
 		tr.touch(ms)
 		if s := tr.sends[e.Text]; s != nil && s.part != nil && !slices.Contains(tr.lost, s.id) {
-			t.markLost(s.part, s.id.Epoch, span{s.id.Offset, s.id.Offset + 1}, "missing", ms)
+			r.markLost(s.part, s.id.Epoch, span{s.id.Offset, s.id.Offset + 1}, "missing", ms)
 		}
 	case trace.Tallied:
 		tr.touch(ms)
@@ -152,6 +152,6 @@ func (t *run) noteGeneral(e *trace.Entry, ms float64) {
 		tr.touch(ms)
 		tr.score = e.Score
 	default:
-		t.noteNarration(e, ms)
+		r.noteNarration(e, ms)
 	}
 }

@@ -37,30 +37,30 @@ func withCluster(t *testing.T, test func(*testing.T, recorded)) {
 	})
 }
 
-func (c recorded) client(name string, opts ...kgo.Opt) *kgo.Client {
-	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(c.Addrs()...), kgo.Dialer(c.Dial), kgo.ClientID(name), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0))...)
-	require.NoError(c.t, err)
-	c.t.Cleanup(cl.Close)
+func (rec recorded) client(name string, opts ...kgo.Opt) *kgo.Client {
+	cl, err := kgo.NewClient(append(opts, kgo.SeedBrokers(rec.Addrs()...), kgo.Dialer(rec.Dial), kgo.ClientID(name), kgo.DefaultProduceTopic("orders"), kgo.ProducerLinger(0))...)
+	require.NoError(rec.t, err)
+	rec.t.Cleanup(cl.Close)
 	return cl
 }
 
-func (c recorded) write(cl *kgo.Client, n int) {
+func (rec recorded) write(cl *kgo.Client, n int) {
 	for i := range n {
-		require.NoError(c.t, cl.ProduceSync(c.t.Context(), kgo.KeyStringRecord(fmt.Sprint("key-", i), "value")).FirstErr())
+		require.NoError(rec.t, cl.ProduceSync(rec.t.Context(), kgo.KeyStringRecord(fmt.Sprint("key-", i), "value")).FirstErr())
 	}
 }
 
-func (c recorded) must(cond brokersim.Cond) {
-	ctx, cancel := context.WithTimeout(c.t.Context(), time.Minute)
+func (rec recorded) must(cond brokersim.Cond) {
+	ctx, cancel := context.WithTimeout(rec.t.Context(), time.Minute)
 	defer cancel()
-	require.NoError(c.t, c.Wait(ctx, cond))
+	require.NoError(rec.t, rec.Wait(ctx, cond))
 }
 
 // shown returns what a page would have once the cluster is idle: the final state, the steps, and the newest view of
 // each batch.
-func (c recorded) shown() (now state, steps []string, batches map[recordID]batchView) {
+func (rec recorded) shown() (now state, steps []string, batches map[recordID]batchView) {
 	time.Sleep(2 * time.Second)
-	run := c.r.recording().Runs[0]
+	run := rec.r.recording().Runs[0]
 	now, batches = run.Start.clone(), map[recordID]batchView{}
 	for _, l := range run.Lines {
 		if merge(now, l.Set); l.Step != "" {
@@ -81,14 +81,14 @@ func historyOf(b batchView) (kinds []string) {
 }
 
 // requireLogsAsInSnapshot checks that the trace alone has led to the true state of every replica.
-func (c recorded) requireLogsAsInSnapshot(now state) {
-	for _, r := range c.Partition("orders", 0).Replicas {
+func (rec recorded) requireLogsAsInSnapshot(now state) {
+	for _, r := range rec.Partition("orders", 0).Replicas {
 		epochs := [][2]int64{}
 		for _, e := range r.EpochStarts {
 			epochs = append(epochs, [2]int64{int64(e.Epoch), e.Offset})
 		}
 		log := now.at("parts", "orders-0", "logs", key(r.Broker)).(tree)
-		require.Equal(c.t, []any{r.LEO, r.HW, epochs, r.Leads}, []any{log["end"], log["hw"], log["epochs"], log["leads"] == true})
+		require.Equal(rec.t, []any{r.LEO, r.HW, epochs, r.Leads}, []any{log["end"], log["hw"], log["epochs"], log["leads"] == true})
 	}
 }
 

@@ -58,9 +58,9 @@ func (s *routineSeries) absorbs(e brokersim.Event, ms float64) bool {
 }
 
 // endSeries ends the current series, and adds one line that summarizes the events that got no line of their own.
-func (t *run) endSeries() {
-	s := t.routineSeries
-	t.routineSeries = routineSeries{}
+func (r *run) endSeries() {
+	s := r.routineSeries
+	r.routineSeries = routineSeries{}
 	l := line{MS: s.ms, Set: s.set}
 	if s.committed > 0 {
 		l.Kind, l.Say = "transactions.committed", fmt.Sprintf("%d more transactions are committed", s.committed)
@@ -70,7 +70,7 @@ func (t *run) endSeries() {
 		l.Why = "Each of them began and was committed like the previous ones, and nothing else happened in between."
 	}
 	if l.Say != "" || l.Set != nil {
-		t.append(l)
+		r.append(l)
 	}
 }
 
@@ -94,15 +94,15 @@ func foldTransaction(e brokersim.Event) tree {
 const maxPendingOffsets = 10_000
 
 // followTransaction applies or drops the offsets of a transaction that has ended.
-func (t *run) followTransaction(e brokersim.Event) {
+func (r *run) followTransaction(e brokersim.Event) {
 	if e.Kind != event.TransactionEnded {
 		return
 	}
 	tx := payload.Of[payload.Transaction](e.Data)
-	for at, c := range t.traffic.pending[tx.ID] {
-		if t.traffic.pendingCount--; tx.Commit {
-			t.commit(at.part, at.group, c.client, c.offset, t.since(e.Time))
+	for at, c := range r.traffic.pending[tx.ID] {
+		if r.traffic.pendingCount--; tx.Commit {
+			r.commit(at.part, at.group, c.client, c.offset, r.since(e.Time))
 		}
 	}
-	delete(t.traffic.pending, tx.ID)
+	delete(r.traffic.pending, tx.ID)
 }

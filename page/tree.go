@@ -56,8 +56,8 @@ func diff(before, after tree) tree {
 }
 
 // at returns the value at a path of keys, or nil if there is none.
-func (t state) at(path ...string) any {
-	var here any = tree(t)
+func (s state) at(path ...string) any {
+	var here any = tree(s)
 	for _, key := range path {
 		below, ok := here.(tree)
 		if !ok {

@@ -11,11 +11,11 @@ import (
 
 var acksNames = map[int16]string{0: "0", 1: "1", -1: "all"}
 
-func (t *run) noteAppend(p *part, e *trace.Entry, ms float64) {
-	tr, l, s, data := &t.traffic, p.log(e.Broker), span{e.First, e.Next}, record.Batch(e.Batch)
+func (r *run) noteAppend(p *part, e *trace.Entry, ms float64) {
+	tr, l, s, data := &r.traffic, p.log(e.Broker), span{e.First, e.Next}, record.Batch(e.Batch)
 	l.End, l.changed, l.cut = max(l.End, e.Next), true, nil
 	if e.Marker != nil {
-		t.noteMarker(p, l, e, ms)
+		r.noteMarker(p, l, e, ms)
 		return
 	}
 	by, retry := tr.producer(e.Client), p.repeats(data) || e.Duplicate
@@ -29,7 +29,7 @@ func (t *run) noteAppend(p *part, e *trace.Entry, ms float64) {
 	if e.Duplicate {
 		for b := range p.batchesIn(l, s) {
 			b.add(happening{span: s, ms: ms, what: "deduplicated", number: int64(e.Broker)})
-			t.tellAppend(p, b, m, true, ms)
+			r.tellAppend(p, b, m, true, ms)
 		}
 		return
 	}
@@ -51,7 +51,7 @@ func (t *run) noteAppend(p *part, e *trace.Entry, ms float64) {
 		what = "retried"
 	}
 	b.add(happening{span: s, ms: ms, what: what, number: int64(e.Broker)})
-	t.tellAppend(p, b, m, false, ms)
+	r.tellAppend(p, b, m, false, ms)
 }
 
 func (p *part) openTransaction(producer int64) *transactionSpan {
@@ -63,7 +63,7 @@ func (p *part) openTransaction(producer int64) *transactionSpan {
 	return nil
 }
 
-func (t *run) noteMarker(p *part, l *replicaLog, e *trace.Entry, ms float64) {
+func (r *run) noteMarker(p *part, l *replicaLog, e *trace.Entry, ms float64) {
 	b := &batch{span: span{e.First, e.Next}, epoch: int64(e.Epoch), acks: -1, producer: -1, marker: "abort"}
 	if e.Marker.Commit {
 		b.marker = "commit"
@@ -77,11 +77,11 @@ func (t *run) noteMarker(p *part, l *replicaLog, e *trace.Entry, ms float64) {
 			}
 		}
 	}
-	t.traffic.keep(p, b)
+	r.traffic.keep(p, b)
 	b.add(happening{span: b.span, ms: ms, what: "appended", number: int64(e.Broker)})
 }
 
-func (t *run) noteCopy(p *part, e *trace.Entry, ms float64) {
+func (r *run) noteCopy(p *part, e *trace.Entry, ms float64) {
 	l, s := p.log(e.Broker), span{e.First, e.Next}
 	l.End, l.HighWatermark, l.changed, l.cut = e.Next, e.HighWatermark, true, nil
 	if e.Log != nil {
@@ -93,24 +93,24 @@ func (t *run) noteCopy(p *part, e *trace.Entry, ms float64) {
 		}
 	}
 	m := message{Kind: replicateMessage, Part: p.name, Broker: e.Broker, From: e.Peer, First: e.First, Count: e.Next - e.First}
-	t.traffic.count(m)
-	t.happen(p, l, happening{span: s, ms: ms, what: "replicated", number: int64(e.Broker)}, m)
+	r.traffic.count(m)
+	r.happen(p, l, happening{span: s, ms: ms, what: "replicated", number: int64(e.Broker)}, m)
 }
 
 // advance moves a high watermark. Reports of it can overtake each other, and a response can overtake them all.
-func (t *run) advance(p *part, l *replicaLog, hw int64, ms float64) {
+func (r *run) advance(p *part, l *replicaLog, hw int64, ms float64) {
 	if hw <= l.HighWatermark {
 		return
 	}
 	l.HighWatermark, l.changed = min(hw, l.End), true
 	if l.Leads {
 		p.transactions = slices.DeleteFunc(p.transactions, func(tx transactionSpan) bool { return 0 <= tx.marker && tx.marker < hw })
-		t.tellFirstCommit(p, l, ms)
+		r.tellFirstCommit(p, l, ms)
 	}
 }
 
-func (t *run) noteAnswer(p *part, e *trace.Entry, ms float64) {
-	l, s, by := p.log(e.Broker), span{e.First, e.Next}, t.traffic.producer(e.Client)
+func (r *run) noteAnswer(p *part, e *trace.Entry, ms float64) {
+	l, s, by := p.log(e.Broker), span{e.First, e.Next}, r.traffic.producer(e.Client)
 	m := message{Kind: ackMessage, Part: p.name, Broker: e.Broker, Client: e.Client, First: e.First, Count: e.Next - e.First}
 	h := happening{span: s, ms: ms, what: "acknowledged", number: int64(e.Broker)}
 	switch {
@@ -120,9 +120,9 @@ func (t *run) noteAnswer(p *part, e *trace.Entry, ms float64) {
 			by.retried += int64(max(0, min(record.Batch(e.Batch).Count(), int32(len(e.Batch)))))
 		}
 	case e.Acks == -1:
-		t.advance(p, l, e.Next, ms)
+		r.advance(p, l, e.Next, ms)
 	}
-	t.traffic.count(m)
+	r.traffic.count(m)
 	epoch, followed := int64(e.Epoch), false
 	if at := p.recordAt(l, e.First); e.Err == nil && at != nil && at.Epoch < epoch {
 		epoch = at.Epoch // the batch is a duplicate of one from an earlier leader
@@ -133,9 +133,9 @@ func (t *run) noteAnswer(p *part, e *trace.Entry, ms float64) {
 	}
 	for b := range p.batchesOf(epoch, s) {
 		b.add(h)
-		followed = followed || b == t.guide.followed
+		followed = followed || b == r.guide.followed
 	}
 	if followed {
-		t.tellMessage(p, m, ms)
+		r.tellMessage(p, m, ms)
 	}
 }

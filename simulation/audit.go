@@ -43,24 +43,24 @@ func (r *run) audit(ctx context.Context, g Group) {
 }
 
 // describeGroup sends DescribeGroups, and checks the assignment if the group is Stable.
-func (a *oneShotClient) describeGroup(ctx context.Context, g Group) (stable bool) {
-	if g.ConsumerProtocol > 0 && a.describeConsumerGroup(ctx, g) {
+func (o *oneShotClient) describeGroup(ctx context.Context, g Group) (stable bool) {
+	if g.ConsumerProtocol > 0 && o.describeConsumerGroup(ctx, g) {
 		return true
 	}
 	req := kmsg.NewPtrDescribeGroupsRequest()
 	req.Groups = []string{g.Name}
-	resp, err := req.RequestWith(ctx, a.cl)
+	resp, err := req.RequestWith(ctx, o.cl)
 	if err != nil || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 || resp.Groups[0].State != "Stable" {
 		return false
 	}
 	described := invariant.Group{
-		ID: g.Name, State: "Stable", Generation: -1, Partitions: map[string]int{workTopic: len(a.run.plan.workPartitions())},
+		ID: g.Name, State: "Stable", Generation: -1, Partitions: map[string]int{workTopic: len(o.run.plan.workPartitions())},
 		Covered: !g.Cooperative, // a cooperative member gives a partition up in one generation, and another gets it in the next
 	}
 	for _, m := range resp.Groups[0].Members {
 		var assignment kmsg.ConsumerMemberAssignment
 		if err := assignment.ReadFrom(m.MemberAssignment); len(m.MemberAssignment) > 0 && err != nil {
-			a.run.errorf("the assignment of %s: %v", m.MemberID, err)
+			o.run.errorf("the assignment of %s: %v", m.MemberID, err)
 		}
 		owns := map[string][]int32{}
 		for _, t := range assignment.Topics {
@@ -70,7 +70,7 @@ func (a *oneShotClient) describeGroup(ctx context.Context, g Group) (stable bool
 		described.Members = append(described.Members, invariant.Member{ID: m.MemberID, Subscribed: []string{workTopic}, Owns: owns})
 	}
 	for _, err := range invariant.CheckGroup(described) {
-		a.run.errorf("in a DescribeGroups response: %w", err)
+		o.run.errorf("in a DescribeGroups response: %w", err)
 	}
 	return true
 }

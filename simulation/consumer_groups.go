@@ -41,15 +41,15 @@ func (p Plan) consumerGroupConfigs() brokersim.Option {
 }
 
 // describeConsumerGroup sends ConsumerGroupDescribe, and checks the epochs and the assignment that it returns.
-func (a *oneShotClient) describeConsumerGroup(ctx context.Context, g Group) (stable bool) {
-	resp, err := (&kmsg.ConsumerGroupDescribeRequest{Groups: []string{g.Name}}).RequestWith(ctx, a.cl)
+func (o *oneShotClient) describeConsumerGroup(ctx context.Context, g Group) (stable bool) {
+	resp, err := (&kmsg.ConsumerGroupDescribeRequest{Groups: []string{g.Name}}).RequestWith(ctx, o.cl)
 	if err != nil || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 {
 		return false
 	}
 	found := resp.Groups[0]
 	described := invariant.Group{
 		ID: g.Name, Kind: "consumer", State: found.State, Generation: found.Epoch, AssignmentEpoch: found.AssignmentEpoch,
-		Covered: true, Partitions: map[string]int{workTopic: len(a.run.plan.workPartitions())},
+		Covered: true, Partitions: map[string]int{workTopic: len(o.run.plan.workPartitions())},
 	}
 	byTopic := func(assignment kmsg.Assignment) map[string][]int32 {
 		partitions := map[string][]int32{}
@@ -64,7 +64,7 @@ func (a *oneShotClient) describeConsumerGroup(ctx context.Context, g Group) (sta
 		})
 	}
 	for _, err := range invariant.CheckGroup(described) {
-		a.run.errorf("in a ConsumerGroupDescribe response: %w", err)
+		o.run.errorf("in a ConsumerGroupDescribe response: %w", err)
 	}
 	return found.State == "Stable"
 }

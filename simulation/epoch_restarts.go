@@ -21,8 +21,8 @@ type join struct {
 	restarts int
 }
 
-func (f *groupMetadata) join(member string, at moment) {
-	f.current[member], f.joins[member] = true, append(f.joins[member], join{at, f.restarts})
+func (gm *groupMetadata) join(member string, at moment) {
+	gm.current[member], gm.joins[member] = true, append(gm.joins[member], join{at, gm.restarts})
 }
 
 type groupMember struct{ group, member string }

@@ -119,12 +119,12 @@ func intercept(d *injection) error {
 }
 
 // interceptAPI delays the requests of one API, or drops them, or drops their responses.
-func (d *injection) interceptAPI(from, to []brokersim.End, key kmsg.Key) error {
-	if d.rng.IntN(2) == 0 {
-		from = from[:1+d.rng.IntN(len(from))]
+func (inj *injection) interceptAPI(from, to []brokersim.End, key kmsg.Key) error {
+	if inj.rng.IntN(2) == 0 {
+		from = from[:1+inj.rng.IntN(len(from))]
 	}
-	actions := []brokersim.Action{brokersim.Delay(millis(d.rng, 5, 3000)), brokersim.DropRequest, brokersim.DropResponse}
-	return d.hold(d.net().Intercept(from, to, key.Int16(), pickRandom(d.rng, actions...)))
+	actions := []brokersim.Action{brokersim.Delay(millis(inj.rng, 5, 3000)), brokersim.DropRequest, brokersim.DropResponse}
+	return inj.hold(inj.net().Intercept(from, to, key.Int16(), pickRandom(inj.rng, actions...)))
 }
 
 // electPreferredLeaders asks for the preferred leader of every partition, as an operator would.
@@ -139,16 +139,16 @@ func electPreferredLeaders(d *injection) error {
 }
 
 // killLeaders kills one leader of a partition after another, faster than followers can catch up.
-func (d *injection) killLeaders(at metadata.TopicPartition) error {
-	for range 2 + d.rng.IntN(4) {
-		if b := d.run.cluster.Cluster.Leader(at.Topic, at.Partition); b != nil && d.Run.TryClaim(b.Name()) {
-			d.Notef("%s, the leader of %v", b.Name(), at)
-			d.takeNodeDown(b, explore.Node.Kill)
-			clock.Sleep(d.Context(), millis(d.rng, 1, 200))
-			d.EnsureUp(b)
-			d.Run.Release(b.Name())
+func (inj *injection) killLeaders(at metadata.TopicPartition) error {
+	for range 2 + inj.rng.IntN(4) {
+		if b := inj.run.cluster.Cluster.Leader(at.Topic, at.Partition); b != nil && inj.Run.TryClaim(b.Name()) {
+			inj.Notef("%s, the leader of %v", b.Name(), at)
+			inj.takeNodeDown(b, explore.Node.Kill)
+			clock.Sleep(inj.Context(), millis(inj.rng, 1, 200))
+			inj.EnsureUp(b)
+			inj.Run.Release(b.Name())
 		}
-		if clock.Sleep(d.Context(), millis(d.rng, 1, 500)) != nil {
+		if clock.Sleep(inj.Context(), millis(inj.rng, 1, 500)) != nil {
 			break
 		}
 	}

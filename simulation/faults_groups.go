@@ -28,8 +28,8 @@ var groupFaults = []fault{
 }
 
 // offsetsPartition returns a random partition of __consumer_offsets.
-func (d *injection) offsetsPartition() metadata.TopicPartition {
-	return metadata.TopicPartition{Topic: metadata.OffsetsTopic, Partition: int32(d.rng.IntN(d.run.plan.OffsetsPartitions))}
+func (inj *injection) offsetsPartition() metadata.TopicPartition {
+	return metadata.TopicPartition{Topic: metadata.OffsetsTopic, Partition: int32(inj.rng.IntN(inj.run.plan.OffsetsPartitions))}
 }
 
 // groupCoordinator returns the leader of a random partition of __consumer_offsets, or nil if it has none.

@@ -69,30 +69,30 @@ func (h *History) Decided(e event.Event) error {
 	return f.apply(group, e, moment{h.clock, e.Time})
 }
 
-func (f *groupMetadata) apply(group string, e event.Event, at moment) error {
+func (gm *groupMetadata) apply(group string, e event.Event, at moment) error {
 	g := payload.Of[payload.Group](e.Data)
 	member := g.Member
-	f.hasEpochs = f.hasEpochs || g.Type == "consumer"
+	gm.hasEpochs = gm.hasEpochs || g.Type == "consumer"
 	switch e.Kind {
 	case event.GroupConverted:
 		if g.Members == 0 {
-			f.restarts++
+			gm.restarts++
 		}
 	case event.GroupMemberJoined:
-		f.join(member, at)
+		gm.join(member, at)
 	case event.GroupMemberExpired, event.GroupMemberLeft:
-		delete(f.current, member)
+		delete(gm.current, member)
 	case event.GroupMemberReplaced:
-		delete(f.current, g.Old)
-		f.next[g.Old] = member
-		f.join(member, at)
-		if m := f.members[f.generation]; m != nil {
+		delete(gm.current, g.Old)
+		gm.next[g.Old] = member
+		gm.join(member, at)
+		if m := gm.members[gm.generation]; m != nil {
 			m[member] = true
 		}
 	case event.GroupGeneration:
-		generation, before := g.Generation, f.generation
-		f.generation, f.members[generation] = generation, maps.Clone(f.current)
-		if generation != before+1 && !f.gaps && !f.hasEpochs {
+		generation, before := g.Generation, gm.generation
+		gm.generation, gm.members[generation] = generation, maps.Clone(gm.current)
+		if generation != before+1 && !gm.gaps && !gm.hasEpochs {
 			return fmt.Errorf("wrong generation: generation %d of %s follows generation %d", generation, group, before)
 		}
 	}
@@ -100,16 +100,16 @@ func (f *groupMetadata) apply(group string, e event.Event, at moment) error {
 }
 
 // replacedBy returns the member id that took the place of another one, "" if none did.
-func (fs metadataByGroup) replacedBy(group, member string) string {
-	if f := fs[group]; f != nil {
+func (g metadataByGroup) replacedBy(group, member string) string {
+	if f := g[group]; f != nil {
 		return f.next[member]
 	}
 	return ""
 }
 
 // wasMember reports whether a generation had that member. It returns true if events are missing.
-func (fs metadataByGroup) wasMember(group, member string, generation int32) bool {
-	f := fs[group]
+func (g metadataByGroup) wasMember(group, member string, generation int32) bool {
+	f := g[group]
 	if f == nil || f.gaps {
 		return true
 	}

@@ -34,11 +34,11 @@ func newGroupWorkload(r *run, g Group, number int) *groupWorkload {
 }
 
 // awaitOpen waits until members may start. It returns false if ctx ends first.
-func (c *groupWorkload) awaitOpen(ctx context.Context) bool {
+func (w *groupWorkload) awaitOpen(ctx context.Context) bool {
 	for {
-		c.mu.Lock()
-		open := c.open
-		c.mu.Unlock()
+		w.mu.Lock()
+		open := w.open
+		w.mu.Unlock()
 		select {
 		case <-open:
 			return ctx.Err() == nil
@@ -49,10 +49,10 @@ func (c *groupWorkload) awaitOpen(ctx context.Context) bool {
 }
 
 // memberContext returns a context that ends with ctx, or when all members have to stop.
-func (c *groupWorkload) memberContext(ctx context.Context) (context.Context, context.CancelFunc) {
-	c.mu.Lock()
-	closed := c.closed
-	c.mu.Unlock()
+func (w *groupWorkload) memberContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	w.mu.Lock()
+	closed := w.closed
+	w.mu.Unlock()
 	ctx, cancel := context.WithCancel(ctx)
 	go func() {
 		select {
@@ -65,28 +65,28 @@ func (c *groupWorkload) memberContext(ctx context.Context) (context.Context, con
 }
 
 // close stops all members, and keeps new ones from starting until reopen is called.
-func (c *groupWorkload) close() (reopen func()) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.open = make(chan struct{})
-	close(c.closed)
+func (w *groupWorkload) close() (reopen func()) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.open = make(chan struct{})
+	close(w.closed)
 	return func() {
-		c.mu.Lock()
-		defer c.mu.Unlock()
-		c.closed = make(chan struct{})
-		close(c.open)
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		w.closed = make(chan struct{})
+		close(w.open)
 	}
 }
 
 // resetPeriodically resets the group's offsets to earlier ones now and then. It tries once while there
 // are members, which must be rejected, and again when they have left.
-func (c *groupWorkload) resetPeriodically(ctx context.Context) {
-	rng := rand.New(rand.NewPCG(c.run.plan.Seed, 300+uint64(c.number)))
-	for n := 0; c.Resets && clock.Sleep(ctx, millis(rng, 2000, 10_000)) == nil; n++ {
-		c.reset(ctx, rng, n, 0)
-		reopen := c.close()
+func (w *groupWorkload) resetPeriodically(ctx context.Context) {
+	rng := rand.New(rand.NewPCG(w.run.plan.Seed, 300+uint64(w.number)))
+	for n := 0; w.Resets && clock.Sleep(ctx, millis(rng, 2000, 10_000)) == nil; n++ {
+		w.reset(ctx, rng, n, 0)
+		reopen := w.close()
 		over, cancel := context.WithTimeout(ctx, 10*time.Second)
-		for try := 1; !c.reset(over, rng, n, try) && clock.Sleep(over, millis(rng, 50, 500)) == nil; try++ {
+		for try := 1; !w.reset(over, rng, n, try) && clock.Sleep(over, millis(rng, 50, 500)) == nil; try++ {
 		}
 		cancel()
 		reopen()

@@ -155,9 +155,9 @@ type Counts struct {
 	Commits, Refused, Generations int
 }
 
-func (t Counts) String() string {
+func (c Counts) String() string {
 	return fmt.Sprintf("%d records sent, %d acknowledged, %d without a result, %d reads, %d lost with acks=1, %d deleted or compacted, %d offset commits, %d rejected, %d generations",
-		t.Sent, t.Acked, t.Open, t.Read, t.Forfeited, t.Aged, t.Commits, t.Refused, t.Generations)
+		c.Sent, c.Acked, c.Open, c.Read, c.Forfeited, c.Aged, c.Commits, c.Refused, c.Generations)
 }
 
 // Check returns a tally of the run, and the violations of the cluster's guarantees that the history
@@ -204,40 +204,40 @@ type valueAndProducer struct{ value, numbered string }
 // maxErrorsPerKind bounds how many errors of one kind are reported.
 const maxErrorsPerKind = 5
 
-func (j *checker) require(ok bool, kind, format string, args ...any) {
+func (ch *checker) require(ok bool, kind, format string, args ...any) {
 	if ok {
 		return
 	}
-	if j.kinds[kind]++; j.kinds[kind] <= maxErrorsPerKind {
-		j.errs = append(j.errs, fmt.Errorf(kind+": "+format, args...))
+	if ch.kinds[kind]++; ch.kinds[kind] <= maxErrorsPerKind {
+		ch.errs = append(ch.errs, fmt.Errorf(kind+": "+format, args...))
 	}
 }
 
 // checkReadersAgree rebuilds the logs from what was read, and checks that an offset has the same
 // value for every reader and at all times.
-func (j *checker) checkReadersAgree(reads []Read) {
+func (ch *checker) checkReadersAgree(reads []Read) {
 	for _, r := range reads {
-		log := innerMap(&j.logs, r.Place)
+		log := innerMap(&ch.logs, r.Place)
 		seen, known := log[r.Offset]
 		if known {
-			j.require(seen == r.Value, "inconsistent read", "%v at offset %d was %q and is %q for %s", r.Place, r.Offset, seen, r.Value, r.Reader)
+			ch.require(seen == r.Value, "inconsistent read", "%v at offset %d was %q and is %q for %s", r.Place, r.Offset, seen, r.Value, r.Reader)
 			continue
 		}
 		log[r.Offset] = r.Value
-		s, sent := j.values[r.Value]
-		j.require(sent, "phantom", "%v at offset %d is %q, which no producer sent", r.Place, r.Offset, r.Value)
+		s, sent := ch.values[r.Value]
+		ch.require(sent, "phantom", "%v at offset %d is %q, which no producer sent", r.Place, r.Offset, r.Value)
 		if sent {
-			j.require(s.Place == r.Place, "phantom", "%v at offset %d is %q, which was sent to %v", r.Place, r.Offset, r.Value, s.Place)
-			j.offsetsOf[r.Value] = append(j.offsetsOf[r.Value], r.Offset)
+			ch.require(s.Place == r.Place, "phantom", "%v at offset %d is %q, which was sent to %v", r.Place, r.Offset, r.Value, s.Place)
+			ch.offsetsOf[r.Value] = append(ch.offsetsOf[r.Value], r.Offset)
 			n := valueAndProducer{r.Value, r.Numbered}
-			j.copies[n] = append(j.copies[n], recordCopy{r.Offset, r.Epoch})
+			ch.copies[n] = append(ch.copies[n], recordCopy{r.Offset, r.Epoch})
 		}
 	}
 }
 
 // checkReadersAdvance checks that each reader saw every offset after its first one,
 // in order. In a compacted topic it may skip those that are gone.
-func (j *checker) checkReadersAdvance(reads []Read) {
+func (ch *checker) checkReadersAdvance(reads []Read) {
 	type position struct {
 		reader    string
 		partition metadata.TopicPartition
@@ -246,23 +246,23 @@ func (j *checker) checkReadersAdvance(reads []Read) {
 	for _, r := range reads {
 		at := position{r.Reader, r.Place}
 		before, begun := last[at]
-		j.require(!begun || r.Offset > before, "offset went back", "%s received offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
-		j.require(!begun || r.Offset <= before+1 || r.Key != "", "skipped offset", "%s received offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
+		ch.require(!begun || r.Offset > before, "offset went back", "%s received offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
+		ch.require(!begun || r.Offset <= before+1 || r.Key != "", "skipped offset", "%s received offset %d of %v after %d", r.Reader, r.Offset, r.Place, before)
 		last[at] = r.Offset
 	}
 }
 
 // checkNoDuplicates checks that an idempotent producer's record was written once, or again only by a
 // leader that could not know of the first copy.
-func (j *checker) checkNoDuplicates() {
+func (ch *checker) checkNoDuplicates() {
 	byValue := func(a, b valueAndProducer) int {
 		return cmp.Or(cmp.Compare(a.value, b.value), cmp.Compare(a.numbered, b.numbered))
 	}
-	for _, n := range slices.SortedFunc(maps.Keys(j.copies), byValue) {
-		s, copies := j.values[n.value], j.copies[n]
+	for _, n := range slices.SortedFunc(maps.Keys(ch.copies), byValue) {
+		s, copies := ch.values[n.value], ch.copies[n]
 		slices.SortFunc(copies, func(a, b recordCopy) int { return cmp.Compare(a.offset, b.offset) })
 		for i := 1; i < len(copies) && s.Idempotent; i++ {
-			j.require(j.starts.firstCopyDeleted(s.Place, copies[i-1], copies[i]), "duplicate", "%q of %s is in %v at offsets %d and %d, with the producer id and epoch %q",
+			ch.require(ch.starts.firstCopyDeleted(s.Place, copies[i-1], copies[i]), "duplicate", "%q of %s is in %v at offsets %d and %d, with the producer id and epoch %q",
 				n.value, s.Producer, s.Place, copies[i-1].offset, copies[i].offset, n.numbered)
 		}
 	}
@@ -270,34 +270,34 @@ func (j *checker) checkNoDuplicates() {
 
 // checkAckedSurvive checks that the final readers saw what was acknowledged by all
 // in-sync replicas, at the offsets that the acks named.
-func (j *checker) checkAckedSurvive(sends []*Send, reads []Read) {
+func (ch *checker) checkAckedSurvive(sends []*Send, reads []Read) {
 	var final map[metadata.TopicPartition]map[int64]string
 	for _, r := range reads {
 		if r.Final {
 			innerMap(&final, r.Place)[r.Offset] = r.Value
 		}
 	}
-	starts := j.checkLogStarts(reads)
+	starts := ch.checkLogStarts(reads)
 	for _, s := range sends {
-		j.tally.Sent++
+		ch.tally.Sent++
 		if s.Ended == 0 {
-			j.tally.Open++
+			ch.tally.Open++
 		}
 		if s.Offset < 0 {
 			continue
 		}
-		j.tally.Acked++
+		ch.tally.Acked++
 		value, there := final[s.Place][s.Offset]
 		switch {
 		case s.Key != "" || s.Offset < starts[s.Place]:
-			j.tally.Aged++
+			ch.tally.Aged++
 		case s.Acks == acksAll:
-			j.require(there, "lost", "%q of %s was acknowledged at offset %d of %v, where there is nothing; it was seen at %v",
-				s.Value, s.Producer, s.Offset, s.Place, j.offsetsOf[s.Value])
-			j.require(!there || value == s.Value, "lost", "%q of %s was acknowledged at offset %d of %v, where there is %q; it was seen at %v",
-				s.Value, s.Producer, s.Offset, s.Place, value, j.offsetsOf[s.Value])
+			ch.require(there, "lost", "%q of %s was acknowledged at offset %d of %v, where there is nothing; it was seen at %v",
+				s.Value, s.Producer, s.Offset, s.Place, ch.offsetsOf[s.Value])
+			ch.require(!there || value == s.Value, "lost", "%q of %s was acknowledged at offset %d of %v, where there is %q; it was seen at %v",
+				s.Value, s.Producer, s.Offset, s.Place, value, ch.offsetsOf[s.Value])
 		case value != s.Value:
-			j.tally.Forfeited++
+			ch.tally.Forfeited++
 		}
 	}
 }

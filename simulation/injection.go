@@ -41,21 +41,21 @@ func withClaimedBroker(inject brokerFault) brokerFault {
 }
 
 // hold keeps a fault in force for the injection's duration, and then heals it.
-func (d *injection) hold(f *brokersim.Fault) error {
+func (inj *injection) hold(f *brokersim.Fault) error {
 	if f.Err() == nil {
-		d.Notef("%v", f)
+		inj.Notef("%v", f)
 	}
-	return d.HoldFault(f)
+	return inj.HoldFault(f)
 }
 
 // takeNodeDown ends a node. That fails if the node has just shut itself down, which EnsureUp then checks.
-func (d *injection) takeNodeDown(n explore.Node, end func(explore.Node) error) {
+func (inj *injection) takeNodeDown(n explore.Node, end func(explore.Node) error) {
 	if err := end(n); err != nil {
-		d.Notef("%v", err)
+		inj.Notef("%v", err)
 	}
 }
 
-func (d *injection) net() *brokersim.Network { return d.run.cluster.Net() }
+func (inj *injection) net() *brokersim.Network { return inj.run.cluster.Net() }
 
 // randomBroker returns the leader of a random partition half of the time, and otherwise any broker.
 func randomBroker(d *injection) *brokersim.Broker {
@@ -69,27 +69,27 @@ func randomBroker(d *injection) *brokersim.Broker {
 }
 
 // pickCoordinatorNode returns the active coordinator node half of the time, and otherwise any coordinator node.
-func (d *injection) pickCoordinatorNode() *brokersim.Node {
-	q := d.run.cluster.Coordinator()
-	if active := q.Active(); d.rng.IntN(2) == 0 && active != nil {
+func (inj *injection) pickCoordinatorNode() *brokersim.Node {
+	q := inj.run.cluster.Coordinator()
+	if active := q.Active(); inj.rng.IntN(2) == 0 && active != nil {
 		return active
 	}
-	return pickRandom(d.rng, q.Nodes()...)
+	return pickRandom(inj.rng, q.Nodes()...)
 }
 
 // splitEndpoints divides network endpoints at random into two parts; neither part is empty.
-func (d *injection) splitEndpoints(ends ...[]brokersim.End) (some, rest []brokersim.End) {
+func (inj *injection) splitEndpoints(ends ...[]brokersim.End) (some, rest []brokersim.End) {
 	all := slices.Concat(ends...)
-	d.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
-	k := 1 + d.rng.IntN(len(all)-1)
+	inj.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	k := 1 + inj.rng.IntN(len(all)-1)
 	return all[:k], all[k:]
 }
 
 func clientEnds() []brokersim.End { return []brokersim.End{brokersim.Clients} }
 
 // brokers returns the network endpoints of the brokers, without the given ones.
-func (d *injection) brokers(except ...*brokersim.Broker) (all []brokersim.End) {
-	for _, b := range d.run.cluster.Brokers() {
+func (inj *injection) brokers(except ...*brokersim.Broker) (all []brokersim.End) {
+	for _, b := range inj.run.cluster.Brokers() {
 		if !slices.Contains(except, b) {
 			all = append(all, brokersim.B(b.ID()))
 		}
@@ -97,14 +97,14 @@ func (d *injection) brokers(except ...*brokersim.Broker) (all []brokersim.End) {
 	return all
 }
 
-func (d *injection) nodes() (all []brokersim.End) {
-	for _, n := range d.run.cluster.Coordinator().Nodes() {
+func (inj *injection) nodes() (all []brokersim.End) {
+	for _, n := range inj.run.cluster.Coordinator().Nodes() {
 		all = append(all, brokersim.Q(n.ID()))
 	}
 	return all
 }
 
 // cutOff cuts the links between a broker and other endpoints.
-func (d *injection) cutOff(b *brokersim.Broker, from ...[]brokersim.End) error {
-	return d.hold(d.net().Cut([]brokersim.End{brokersim.B(b.ID())}, slices.Concat(from...)))
+func (inj *injection) cutOff(b *brokersim.Broker, from ...[]brokersim.End) error {
+	return inj.hold(inj.net().Cut([]brokersim.End{brokersim.B(b.ID())}, slices.Concat(from...)))
 }

@@ -22,7 +22,7 @@ import (
 // sendLateCommit sends a commit of a member after its process has ended, perhaps in a
 // generation that no longer has the member. It simulates a request that was still
 // buffered when the process stopped.
-func (c *groupWorkload) sendLateCommit(ctx context.Context, m *member) {
+func (w *groupWorkload) sendLateCommit(ctx context.Context, m *member) {
 	offsets := m.cl.UncommittedOffsets()
 	if len(offsets) == 0 {
 		offsets = m.cl.CommittedOffsets()
@@ -32,7 +32,7 @@ func (c *groupWorkload) sendLateCommit(ctx context.Context, m *member) {
 		return
 	}
 	req := kmsg.NewPtrOffsetCommitRequest()
-	req.Group, req.MemberID, req.Generation = c.Name, id, generation
+	req.Group, req.MemberID, req.Generation = w.Name, id, generation
 	if m.owner.Instance != "" {
 		req.InstanceID = &m.owner.Instance
 	}
@@ -47,23 +47,23 @@ func (c *groupWorkload) sendLateCommit(ctx context.Context, m *member) {
 	}
 	req.Topics = append(req.Topics, t)
 	after := millis(m.rng, 1, 8000)
-	c.lateCommits.Go(func() {
+	w.lateCommits.Go(func() {
 		if clock.Sleep(ctx, after) == nil {
-			c.run.withOneShotClient(ctx, m.owner.Name+"'s late commit client", func(ctx context.Context, a *oneShotClient) { a.commit(ctx, req, m.owner.Name+"/late") })
+			w.run.withOneShotClient(ctx, m.owner.Name+"'s late commit client", func(ctx context.Context, a *oneShotClient) { a.commit(ctx, req, m.owner.Name+"/late") })
 		}
 	})
 }
 
 // reset sets the group's offsets back, as an admin client, and reports whether that succeeded.
-func (c *groupWorkload) reset(ctx context.Context, rng *rand.Rand, n, try int) (done bool) {
-	name := fmt.Sprintf("%s/reset%d.%d", c.Name, n, try)
-	c.run.withOneShotClient(ctx, name, func(ctx context.Context, a *oneShotClient) {
-		now := a.fetchOffsets(ctx, c.Name)
+func (w *groupWorkload) reset(ctx context.Context, rng *rand.Rand, n, try int) (done bool) {
+	name := fmt.Sprintf("%s/reset%d.%d", w.Name, n, try)
+	w.run.withOneShotClient(ctx, name, func(ctx context.Context, a *oneShotClient) {
+		now := a.fetchOffsets(ctx, w.Name)
 		req := kmsg.NewPtrOffsetCommitRequest()
-		req.Group, req.Generation = c.Name, -1
+		req.Group, req.Generation = w.Name, -1
 		t := kmsg.NewOffsetCommitRequestTopic()
 		t.Topic = workTopic
-		for _, at := range c.run.plan.workPartitions() {
+		for _, at := range w.run.plan.workPartitions() {
 			if offset, committed := now[at]; committed {
 				p := kmsg.NewOffsetCommitRequestTopicPartition()
 				p.Partition, p.Offset = at.Partition, int64(rng.Float64()*float64(offset))
@@ -104,22 +104,22 @@ func (r *run) withOneShotClient(ctx context.Context, name string, what func(cont
 	what(ctx, a)
 }
 
-func (a *oneShotClient) observe(q *explore.Request) {
+func (o *oneShotClient) observe(q *explore.Request) {
 	if q.Key == kmsg.OffsetCommit.Int16() {
-		a.sent.Add(1)
+		o.sent.Add(1)
 	}
 }
 
 // commit sends a commit, and reports whether every part of it was acknowledged.
-func (a *oneShotClient) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, note string) bool {
-	begun := a.run.history.Commits(commitsOf(req, note)...)
-	a.sent.Store(0)
+func (o *oneShotClient) commit(ctx context.Context, req *kmsg.OffsetCommitRequest, note string) bool {
+	begun := o.run.history.Commits(commitsOf(req, note)...)
+	o.sent.Store(0)
 	var resp *kmsg.OffsetCommitResponse
-	untyped, err := a.cl.Request(ctx, req)
+	untyped, err := o.cl.Request(ctx, req)
 	if err == nil {
 		resp = untyped.(*kmsg.OffsetCommitResponse)
 	}
-	a.run.history.endCommits(begun, resp, err, a.sent.Load() <= 1)
+	o.run.history.endCommits(begun, resp, err, o.sent.Load() <= 1)
 	for _, c := range begun {
 		if c.Outcome != Acked {
 			return false
@@ -137,27 +137,27 @@ func versionsWithTopicNames() *kversion.Versions {
 }
 
 // fetchOffsets returns a group's committed offsets in the topic "work", and records the response in the history.
-func (a *oneShotClient) fetchOffsets(ctx context.Context, group string) map[metadata.TopicPartition]int64 {
+func (o *oneShotClient) fetchOffsets(ctx context.Context, group string) map[metadata.TopicPartition]int64 {
 	req := kmsg.NewPtrOffsetFetchRequest()
 	g := kmsg.NewOffsetFetchRequestGroup()
 	g.Group = group
 	t := kmsg.NewOffsetFetchRequestGroupTopic()
 	t.Topic = workTopic
-	for _, at := range a.run.plan.workPartitions() {
+	for _, at := range o.run.plan.workPartitions() {
 		t.Partitions = append(t.Partitions, at.Partition)
 	}
 	g.Topics = append(g.Topics, t)
 	req.Groups = append(req.Groups, g)
-	began := a.run.history.Tick()
-	shard := a.cl.RequestSharded(ctx, req)[0] // A request for one group goes to one broker.
+	began := o.run.history.Tick()
+	shard := o.cl.RequestSharded(ctx, req)[0] // A request for one group goes to one broker.
 	resp, ok := shard.Resp.(*kmsg.OffsetFetchResponse)
 	if shard.Err != nil || !ok || len(resp.Groups) != 1 || resp.Groups[0].ErrorCode != 0 {
 		return nil
 	}
-	if a.run.isStaleCoordinator(event.BrokerNode(shard.Meta.NodeID), group) {
+	if o.run.isStaleCoordinator(event.BrokerNode(shard.Meta.NodeID), group) {
 		began = 0 // A stale group coordinator must return committed offsets, but they may be old.
 	}
-	a.run.history.recordFetch(resp.Groups[0], a.name, began)
+	o.run.history.recordFetch(resp.Groups[0], o.name, began)
 	at := map[metadata.TopicPartition]int64{}
 	for _, t := range resp.Groups[0].Topics {
 		for _, p := range t.Partitions {

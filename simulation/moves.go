@@ -47,13 +47,13 @@ func reassignRandomly(d *injection) error {
 }
 
 // reassign requests a reassignment, or its cancellation if to is nil. The request may be rejected.
-func (d *injection) reassign(p brokersim.PartitionState, to []int32) {
-	d.Notef("%s-%d to %v", p.Topic, p.Partition, to)
-	err := d.run.asAdmin(d.Context(), 2*time.Second, func(ctx context.Context, admin *kadm.Client) error {
+func (inj *injection) reassign(p brokersim.PartitionState, to []int32) {
+	inj.Notef("%s-%d to %v", p.Topic, p.Partition, to)
+	err := inj.run.asAdmin(inj.Context(), 2*time.Second, func(ctx context.Context, admin *kadm.Client) error {
 		responses, err := admin.AlterPartitionAssignments(ctx, kadm.AlterPartitionAssignmentsReq{p.Topic: {p.Partition: to}})
 		return cmp.Or(err, responses.Error())
 	})
 	if err != nil {
-		d.Notef("%s-%d: %v", p.Topic, p.Partition, err)
+		inj.Notef("%s-%d: %v", p.Topic, p.Partition, err)
 	}
 }

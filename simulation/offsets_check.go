@@ -22,18 +22,18 @@ import (
 // If each of two writes that took effect must precede the other, one of them came too late.
 // A fetch must not return a commit that was rejected, nor one that another commit had
 // replaced by then.
-func (j *checker) checkOffsets(g groupHistory) {
+func (ch *checker) checkOffsets(g groupHistory) {
 	registers := map[groupPartition]*register{}
 	of := func(c groupPartition) *register {
 		if registers[c] == nil {
-			registers[c] = &register{groupPartition: c, groups: g, j: j, byNote: map[string]*write{}}
+			registers[c] = &register{groupPartition: c, groups: g, j: ch, byNote: map[string]*write{}}
 		}
 		return registers[c]
 	}
 	for _, c := range g.commits {
-		j.tally.Commits++
+		ch.tally.Commits++
 		if c.Outcome == Refused {
-			j.tally.Refused++
+			ch.tally.Refused++
 		}
 		of(groupPartition{c.Group, c.Place}).add(c)
 	}
@@ -189,7 +189,7 @@ func (r *register) checkFresh(s FetchedOffset, effective []*write) {
 // checkDelivered checks that each record below a committed offset had
 // been delivered to a member before the commit was sent; history.Group also accepts a later delivery. ends are the end
 // offsets of the partitions.
-func (j *checker) checkDelivered(g groupHistory, ends map[metadata.TopicPartition]int64) {
+func (ch *checker) checkDelivered(g groupHistory, ends map[metadata.TopicPartition]int64) {
 	latest := map[groupPartition][]int{} // by offset: when the last of all records up to it was delivered
 	for c, offsets := range g.deliveredAt {
 		at, last := make([]int, ends[c.partition]), 0
@@ -208,17 +208,17 @@ func (j *checker) checkDelivered(g groupHistory, ends map[metadata.TopicPartitio
 		if c.Outcome != Acked || c.Offset == 0 {
 			continue
 		}
-		j.require(c.Offset <= ends[c.Place], "beyond the end", "%v of %s is committed at %d, but its log ends at %d", c.Place, c.Group, c.Offset, ends[c.Place])
+		ch.require(c.Offset <= ends[c.Place], "beyond the end", "%v of %s is committed at %d, but its log ends at %d", c.Place, c.Group, c.Offset, ends[c.Place])
 		if c.Offset <= ends[c.Place] {
-			j.require(at != nil && at[c.Offset-1] < c.Began, "not delivered", "%v of %s is committed at %d by %q, before all records below were delivered to a member", c.Place, c.Group, c.Offset, c.Note)
+			ch.require(at != nil && at[c.Offset-1] < c.Began, "not delivered", "%v of %s is committed at %d by %q, before all records below were delivered to a member", c.Place, c.Group, c.Offset, c.Note)
 		}
 	}
 }
 
 // endOffsets returns the end offsets of the partitions, as far as any reader read them.
-func (j *checker) endOffsets() map[metadata.TopicPartition]int64 {
+func (ch *checker) endOffsets() map[metadata.TopicPartition]int64 {
 	ends := map[metadata.TopicPartition]int64{}
-	for at, log := range j.logs {
+	for at, log := range ch.logs {
 		for o := range log {
 			ends[at] = max(ends[at], o+1)
 		}

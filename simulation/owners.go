@@ -33,8 +33,8 @@ type owners struct {
 type lastContact struct{ last, stable time.Time }
 
 // ownedUntil returns how long a member may rely on what it owns.
-func (h lastContact) ownedUntil(o MemberProcess) time.Time {
-	session, rejoin := h.last.Add(o.Session), h.stable.Add(o.Rebalance)
+func (c lastContact) ownedUntil(o MemberProcess) time.Time {
+	session, rejoin := c.last.Add(o.Session), c.stable.Add(o.Rebalance)
 	if rejoin.Before(session) {
 		return rejoin
 	}

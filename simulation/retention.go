@@ -37,21 +37,21 @@ func (h *History) updateDeletions(at metadata.TopicPartition, note func(*Deletio
 
 // checkLogStarts returns the final log start offsets. It checks that no more was deleted than was
 // requested or had expired, and no less than was acknowledged.
-func (j *checker) checkLogStarts(reads []Read) map[metadata.TopicPartition]int64 {
+func (ch *checker) checkLogStarts(reads []Read) map[metadata.TopicPartition]int64 {
 	type position struct {
 		reader    string
 		partition metadata.TopicPartition
 	}
 	starts, begun := map[metadata.TopicPartition]int64{}, map[position]bool{}
 	for _, r := range reads {
-		f, forgets := j.forgotten[r.Place]
+		f, forgets := ch.forgotten[r.Place]
 		at := position{r.Reader, r.Place}
 		if !r.Final || !forgets || begun[at] {
 			continue
 		}
 		begun[at] = true
-		j.require(r.Offset >= f.Granted, "not deleted", "%v begins at %d, although the deletion of everything below %d was acknowledged", r.Place, r.Offset, f.Granted)
-		j.require(f.Aged || r.Offset <= f.Wished, "deleted too much", "%v begins at %d, but deletion was only requested below %d", r.Place, r.Offset, f.Wished)
+		ch.require(r.Offset >= f.Granted, "not deleted", "%v begins at %d, although the deletion of everything below %d was acknowledged", r.Place, r.Offset, f.Granted)
+		ch.require(f.Aged || r.Offset <= f.Wished, "deleted too much", "%v begins at %d, but deletion was only requested below %d", r.Place, r.Offset, f.Wished)
 		starts[r.Place] = max(starts[r.Place], r.Offset)
 	}
 	return starts
@@ -60,7 +60,7 @@ func (j *checker) checkLogStarts(reads []Read) map[metadata.TopicPartition]int64
 // checkCompacted checks what the final readers found in compacted topics. They must not find a record that is older
 // than the newest acknowledged record of its key. For each key that was not deleted, they must find that record or a
 // newer one.
-func (j *checker) checkCompacted(sends []*Send, reads []Read) {
+func (ch *checker) checkCompacted(sends []*Send, reads []Read) {
 	type slot struct {
 		partition metadata.TopicPartition
 		key       string
@@ -96,10 +96,10 @@ func (j *checker) checkCompacted(sends []*Send, reads []Read) {
 			continue
 		}
 		f, there := final[at]
-		j.require(there || deleted[at], "lost", "%q of %s is the newest of %q, acknowledged at offset %d of %v, but the key has no record", s.Value, s.Producer, at.key, s.Offset, at.partition)
-		j.require(!there || f.offset >= s.Offset, "stale key", "%q at offset %d of %v is read as the newest of %q, although %q was acknowledged at offset %d",
+		ch.require(there || deleted[at], "lost", "%q of %s is the newest of %q, acknowledged at offset %d of %v, but the key has no record", s.Value, s.Producer, at.key, s.Offset, at.partition)
+		ch.require(!there || f.offset >= s.Offset, "stale key", "%q at offset %d of %v is read as the newest of %q, although %q was acknowledged at offset %d",
 			f.value, f.offset, at.partition, at.key, s.Value, s.Offset)
-		j.require(!there || f.offset != s.Offset || f.value == s.Value, "lost", "%q of %s was acknowledged at offset %d of %v, where there is %q",
+		ch.require(!there || f.offset != s.Offset || f.value == s.Value, "lost", "%q of %s was acknowledged at offset %d of %v, where there is %q",
 			s.Value, s.Producer, s.Offset, at.partition, f.value)
 	}
 }

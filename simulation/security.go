@@ -94,11 +94,11 @@ func revokeWhileCut(d *injection, b *brokersim.Broker) error {
 }
 
 // probeSoon starts a probe, a moment after the last change so that their order is certain. wait waits for its end.
-func (d *injection) probeSoon(b *brokersim.Broker, user string, what privilege) (wait func()) {
+func (inj *injection) probeSoon(b *brokersim.Broker, user string, what privilege) (wait func()) {
 	var probing sync.WaitGroup
 	probing.Go(func() {
-		if clock.Sleep(d.Context(), time.Millisecond) == nil {
-			d.run.probe(d.Context(), b, user, what)
+		if clock.Sleep(inj.Context(), time.Millisecond) == nil {
+			inj.run.probe(inj.Context(), b, user, what)
 		}
 	})
 	return probing.Wait

@@ -97,50 +97,50 @@ func file(t *testing.T, name string, s screen) *tab {
 	return open(t, (&url.URL{Scheme: "file", Path: name}).String(), s)
 }
 
-func (p *tab) do(actions ...chromedp.Action[chromedp.Void]) {
-	p.t.Helper()
-	require.NoError(p.t, chromedp.Do(p.ctx, actions...))
+func (t *tab) do(actions ...chromedp.Action[chromedp.Void]) {
+	t.t.Helper()
+	require.NoError(t.t, chromedp.Do(t.ctx, actions...))
 }
 
-func (p *tab) press(keys ...string) {
-	p.t.Helper()
+func (t *tab) press(keys ...string) {
+	t.t.Helper()
 	for _, key := range keys {
-		p.do(chromedp.KeyEvent(key))
+		t.do(chromedp.KeyEvent(key))
 	}
 }
 
 // requested returns the URLs that the tab has requested.
-func (p *tab) requested() []string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Clone(p.requests)
+func (t *tab) requested() []string {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return slices.Clone(t.requests)
 }
 
 // click clicks the middle of the first element that matches a selector, with the mouse.
-func (p *tab) click(selector string) {
-	p.t.Helper()
-	at := evaluate[[]float64](p, fmt.Sprintf("(r => [r.x + r.width / 2, r.y + r.height / 2])(document.querySelector(%q).getBoundingClientRect())", selector))
-	p.do(chromedp.MouseClickXY(at[0], at[1]))
+func (t *tab) click(selector string) {
+	t.t.Helper()
+	at := evaluate[[]float64](t, fmt.Sprintf("(r => [r.x + r.width / 2, r.y + r.height / 2])(document.querySelector(%q).getBoundingClientRect())", selector))
+	t.do(chromedp.MouseClickXY(at[0], at[1]))
 }
 
 // choose selects the entry of the menu that has this text.
-func (p *tab) choose(text string) {
-	p.t.Helper()
-	require.True(p.t, evaluate[bool](p, fmt.Sprintf(`(menu => {
+func (t *tab) choose(text string) {
+	t.t.Helper()
+	require.True(t.t, evaluate[bool](t, fmt.Sprintf(`(menu => {
 		menu.value = [...menu.options].find(o => o.text === %q).value
 		return menu.dispatchEvent(new Event('change'))
 	})(document.getElementById('scene'))`, text)))
 }
 
 // download returns the name of the file that start makes the tab download.
-func (p *tab) download(start func()) string {
-	p.t.Helper()
-	dir := p.t.TempDir()
-	_, err := chromedp.Call(p.ctx, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir})
-	require.NoError(p.t, err)
+func (t *tab) download(start func()) string {
+	t.t.Helper()
+	dir := t.t.TempDir()
+	_, err := chromedp.Call(t.ctx, cdpbrowser.SetDownloadBehavior, cdpbrowser.SetDownloadBehaviorParams{Behavior: "allow", DownloadPath: dir})
+	require.NoError(t.t, err)
 	start()
 	name := filepath.Join(dir, "brokersim.html") // the browser renames the file when it is complete
-	require.Eventually(p.t, func() bool { info, err := os.Stat(name); return err == nil && info.Size() > 0 }, time.Minute, 20*time.Millisecond)
+	require.Eventually(t.t, func() bool { info, err := os.Stat(name); return err == nil && info.Size() > 0 }, time.Minute, 20*time.Millisecond)
 	return name
 }
 
@@ -159,29 +159,29 @@ func textScript(selector string) string {
 	})(document.querySelector(%q)).join(' ').replace(/\s+/g, ' ').trim()`, selector)
 }
 
-func (p *tab) text(selector string) string {
-	p.t.Helper()
-	return evaluate[string](p, textScript(selector))
+func (t *tab) text(selector string) string {
+	t.t.Helper()
+	return evaluate[string](t, textScript(selector))
 }
 
 // waitFor waits until the text of the element that matches a selector matches a regular expression.
-func (p *tab) waitFor(selector, pattern string) {
-	p.t.Helper()
-	if err := p.poll(fmt.Sprintf("new RegExp(%q).test(%s)", pattern, textScript(selector))); err != nil {
-		require.NoError(p.t, err, "%s does not match %q: %q", selector, pattern, p.text(selector))
+func (t *tab) waitFor(selector, pattern string) {
+	t.t.Helper()
+	if err := t.poll(fmt.Sprintf("new RegExp(%q).test(%s)", pattern, textScript(selector))); err != nil {
+		require.NoError(t.t, err, "%s does not match %q: %q", selector, pattern, t.text(selector))
 	}
 }
 
 // poll waits until a script returns true.
-func (p *tab) poll(script string) error {
-	_, err := chromedp.Run(p.ctx, chromedp.Poll[bool](script, chromedp.WithPollingInterval(10*time.Millisecond), chromedp.WithPollingTimeout(time.Minute)))
+func (t *tab) poll(script string) error {
+	_, err := chromedp.Run(t.ctx, chromedp.Poll[bool](script, chromedp.WithPollingInterval(10*time.Millisecond), chromedp.WithPollingTimeout(time.Minute)))
 	return err
 }
 
 // screenshot saves an image of the tab in the test's artifact directory.
-func (p *tab) screenshot(name string) {
-	p.t.Helper()
-	image, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
-	require.NoError(p.t, err)
-	require.NoError(p.t, os.WriteFile(filepath.Join(p.t.ArtifactDir(), name+".png"), image, 0o644))
+func (t *tab) screenshot(name string) {
+	t.t.Helper()
+	image, err := chromedp.Run(t.ctx, chromedp.CaptureScreenshot())
+	require.NoError(t.t, err)
+	require.NoError(t.t, os.WriteFile(filepath.Join(t.t.ArtifactDir(), name+".png"), image, 0o644))
 }

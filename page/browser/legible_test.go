@@ -27,12 +27,12 @@ func onEachScreen(t *testing.T, test func(*testing.T, screen)) {
 }
 
 // requireLegible checks what the tab shows in both themes, and saves a screenshot.
-func (p *tab) requireLegible(s screen, name string) {
-	p.t.Helper()
+func (t *tab) requireLegible(s screen, name string) {
+	t.t.Helper()
 	for _, theme := range []string{"dark", "light"} {
-		require.Empty(p.t, evaluate[[]string](p, fmt.Sprintf("document.documentElement.style.colorScheme = %q;\n%s;illegible(%d)", theme, illegible, s.least)), theme)
+		require.Empty(t.t, evaluate[[]string](t, fmt.Sprintf("document.documentElement.style.colorScheme = %q;\n%s;illegible(%d)", theme, illegible, s.least)), theme)
 	}
-	p.screenshot(name)
+	t.screenshot(name)
 }
 
 func TestEveryStepOfAFailoverCanBeRead(t *testing.T) {

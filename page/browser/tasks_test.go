@@ -49,15 +49,15 @@ func demoPage(t *testing.T, name string) string {
 }
 
 // stepTo presses the right arrow key until the headline matches, and returns the submatches.
-func (p *tab) stepTo(pattern string) []string {
-	p.t.Helper()
+func (t *tab) stepTo(pattern string) []string {
+	t.t.Helper()
 	for range 100 {
-		if found := regexp.MustCompile(pattern).FindStringSubmatch(p.text("#say")); found != nil {
+		if found := regexp.MustCompile(pattern).FindStringSubmatch(t.text("#say")); found != nil {
 			return found
 		}
-		p.press(kb.ArrowRight)
+		t.press(kb.ArrowRight)
 	}
-	require.FailNow(p.t, "no step matches", "%s; the last one says %q", pattern, p.text("#say"))
+	require.FailNow(t.t, "no step matches", "%s; the last one says %q", pattern, t.text("#say"))
 	return nil
 }
 
@@ -249,9 +249,9 @@ func up(t *testing.T, flags ...string) string {
 }
 
 // leaderInFocus returns the broker that leads the partition in focus.
-func (p *tab) leaderInFocus() string {
-	p.t.Helper()
-	return regexp.MustCompile(`leader (\d)`).FindStringSubmatch(p.text("#quorum"))[1]
+func (t *tab) leaderInFocus() string {
+	t.t.Helper()
+	return regexp.MustCompile(`leader (\d)`).FindStringSubmatch(t.text("#quorum"))[1]
 }
 
 func TestTask5_BreakItLive(t *testing.T) {

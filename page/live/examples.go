@@ -24,18 +24,18 @@ type examples struct {
 	recordings map[string]*page.Recorder
 }
 
-func (t *examples) list() []page.Story {
-	list := make([]page.Story, len(t.all))
-	for i, s := range t.all {
+func (e *examples) list() []page.Story {
+	list := make([]page.Story, len(e.all))
+	for i, s := range e.all {
 		list[i] = s.Story
 	}
 	return list
 }
 
-func (t *examples) serve(w http.ResponseWriter, r *http.Request) {
-	for _, s := range t.all {
+func (e *examples) serve(w http.ResponseWriter, r *http.Request) {
+	for _, s := range e.all {
 		if s.Name == r.PathValue("name") {
-			recorder, err := t.record(s)
+			recorder, err := e.record(s)
 			if err != nil {
 				http.Error(w, s.Name+" failed: "+err.Error(), http.StatusInternalServerError)
 				return
@@ -47,25 +47,25 @@ func (t *examples) serve(w http.ResponseWriter, r *http.Request) {
 	http.NotFound(w, r)
 }
 
-func (t *examples) record(s Story) (*page.Recorder, error) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if r := t.recordings[s.Name]; r != nil {
+func (e *examples) record(s Story) (*page.Recorder, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if r := e.recordings[s.Name]; r != nil {
 		return r, nil
 	}
 	r := page.New(s.Shows)
-	if err := s.Run(t.ctx, r.Option()); err != nil {
+	if err := s.Run(e.ctx, r.Option()); err != nil {
 		return nil, err
 	}
-	if t.recordings == nil {
-		t.recordings = map[string]*page.Recorder{}
+	if e.recordings == nil {
+		e.recordings = map[string]*page.Recorder{}
 	}
-	t.recordings[s.Name] = r
+	e.recordings[s.Name] = r
 	return r, nil
 }
 
 // wait returns once no example is running. The caller has already cancelled their context.
-func (t *examples) wait() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (e *examples) wait() {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 }

@@ -18,8 +18,8 @@ import (
 // A testBinary is the compiled test binary of package simulation, in a temporary directory.
 type testBinary struct{ dir string }
 
-func (p testBinary) binary() string { return filepath.Join(p.dir, "simulation.exe") }
-func (p testBinary) close()         { _ = os.RemoveAll(p.dir) }
+func (b testBinary) binary() string { return filepath.Join(b.dir, "simulation.exe") }
+func (b testBinary) close()         { _ = os.RemoveAll(b.dir) }
 
 func build(ctx context.Context) (p testBinary, err error) {
 	if p.dir, err = os.MkdirTemp("", "night"); err != nil {
@@ -33,8 +33,8 @@ func build(ctx context.Context) (p testBinary, err error) {
 }
 
 // compile builds the binary as "brokersim test" does, so that a failed seed repeats exactly.
-func (p testBinary) compile(ctx context.Context) error {
-	goTest, err := overlay.GoTest(ctx, []string{"-c", "-o", p.binary(), "github.com/brokersim/brokersim/simulation"})
+func (b testBinary) compile(ctx context.Context) error {
+	goTest, err := overlay.GoTest(ctx, []string{"-c", "-o", b.binary(), "github.com/brokersim/brokersim/simulation"})
 	if err != nil {
 		return err
 	}
@@ -48,8 +48,8 @@ func (p testBinary) compile(ctx context.Context) error {
 }
 
 // execute starts the process of a run and returns its output, and an error if it failed.
-func (p testBinary) execute(ctx context.Context, r run) (string, error) {
-	cmd := exec.CommandContext(ctx, p.binary(), "-test.run", "^"+r.test+"$", "-test.v", "-test.timeout", "5m", "-seed", fmt.Sprint(r.seed), "-seeds", "1")
+func (b testBinary) execute(ctx context.Context, r run) (string, error) {
+	cmd := exec.CommandContext(ctx, b.binary(), "-test.run", "^"+r.test+"$", "-test.v", "-test.timeout", "5m", "-seed", fmt.Sprint(r.seed), "-seeds", "1")
 	cmd.Env = append(os.Environ(), "GOMAXPROCS=1")
 	output, err := cmd.CombinedOutput()
 	if err != nil {

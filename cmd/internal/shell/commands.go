@@ -24,11 +24,11 @@ type Command struct {
 }
 
 // Usage returns the name and the arguments.
-func (v Command) Usage() string { return strings.TrimSpace(v.Name + " " + v.Params) }
+func (c Command) Usage() string { return strings.TrimSpace(c.Name + " " + c.Params) }
 
 // takesNames reports whether an argument may be a name or a password that contains white space.
-func (v Command) takesNames() bool {
-	return slices.ContainsFunc([]string{"USER", "ACL", "CONDITION", "RACK"}, func(param string) bool { return strings.Contains(v.Params, param) })
+func (c Command) takesNames() bool {
+	return slices.ContainsFunc([]string{"USER", "ACL", "CONDITION", "RACK"}, func(param string) bool { return strings.Contains(c.Params, param) })
 }
 
 // ClusterCommands returns the commands that inject faults into the cluster, repair it or print its state.

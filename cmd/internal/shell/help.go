@@ -21,19 +21,19 @@ var legend = [][2]string{
 const durationHelp = `A fault that ends with "for TIME" is undone after that time: kill 2 for 5s`
 
 // Details returns the paragraphs that follow the summary in the help for one command.
-func (v Command) Details() (paragraphs []string) {
+func (c Command) Details() (paragraphs []string) {
 	for _, l := range legend {
-		if strings.Contains(v.Params, l[0]) {
+		if strings.Contains(c.Params, l[0]) {
 			paragraphs = append(paragraphs, l[0]+": "+l[1])
 		}
 	}
-	if v.fault == nil {
+	if c.fault == nil {
 		return paragraphs
 	}
-	if !v.fault.Instant {
+	if !c.fault.Instant {
 		paragraphs = append(paragraphs, durationHelp)
 	}
-	if events := strings.Fields(string(v.fault.Event + " " + v.fault.CoordinatorEvent)); len(events) > 0 {
+	if events := strings.Fields(string(c.fault.Event + " " + c.fault.CoordinatorEvent)); len(events) > 0 {
 		paragraphs = append(paragraphs, "Event: "+strings.Join(events, " or "))
 	}
 	return paragraphs

@@ -19,12 +19,12 @@ type consumer struct {
 	link   *brokersim.Link
 }
 
-func (t *Clients) addConsumer() error {
-	if len(t.consumers) == maxConsumers {
+func (cs *Clients) addConsumer() error {
+	if len(cs.consumers) == maxConsumers {
 		return fmt.Errorf("the group already has %d consumers; kill one first", maxConsumers)
 	}
-	c := &consumer{viewer: t.viewer}
-	err := t.connect(&c.worker, fmt.Sprintf("%s-%d", group, t.started+1), c.work,
+	c := &consumer{viewer: cs.viewer}
+	err := cs.connect(&c.worker, fmt.Sprintf("%s-%d", group, cs.started+1), c.work,
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(topic), kgo.Balancers(kgo.RangeBalancer()),
 		kgo.SessionTimeout(6*time.Second), kgo.HeartbeatInterval(300*time.Millisecond), kgo.FetchMaxWait(500*time.Millisecond),
 		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
@@ -32,19 +32,19 @@ func (t *Clients) addConsumer() error {
 	if err != nil {
 		return err
 	}
-	c.link = t.c.Client(c.name)
-	t.started, t.consumers = t.started+1, append(t.consumers, c)
-	t.report(c.name+" joins group "+group, "The group rebalances, so that each partition belongs to one member.")
+	c.link = cs.c.Client(c.name)
+	cs.started, cs.consumers = cs.started+1, append(cs.consumers, c)
+	cs.report(c.name+" joins group "+group, "The group rebalances, so that each partition belongs to one member.")
 	return nil
 }
 
-func (t *Clients) killConsumer() error {
-	if len(t.consumers) == 0 {
+func (cs *Clients) killConsumer() error {
+	if len(cs.consumers) == 0 {
 		return errors.New("there is no consumer to kill; add one first")
 	}
-	t.consumers[0].kill()
-	t.consumers = t.consumers[1:]
-	t.report("", "")
+	cs.consumers[0].kill()
+	cs.consumers = cs.consumers[1:]
+	cs.report("", "")
 	return nil
 }
 

@@ -32,58 +32,58 @@ var acksSettings = map[string]struct {
 	"all": {kgo.AllISRAcks(), "The leader acknowledges a record when every in-sync replica has it."},
 }
 
-func (t *Clients) startProducer() error {
-	if err := t.openProducer(); err != nil {
+func (cs *Clients) startProducer() error {
+	if err := cs.openProducer(); err != nil {
 		return err
 	}
-	t.state.Producing = true
-	t.report("checkout writes to the topic "+topic, "Click a record to follow it, or kill a broker.")
-	t.producer.writing.Store(true)
+	cs.state.Producing = true
+	cs.report("checkout writes to the topic "+topic, "Click a record to follow it, or kill a broker.")
+	cs.producer.writing.Store(true)
 	return nil
 }
 
 // setAcks replaces the producer, because a client's acks cannot change.
-func (t *Clients) setAcks(acks string) error {
-	if acks == t.state.Acks {
+func (cs *Clients) setAcks(acks string) error {
+	if acks == cs.state.Acks {
 		return nil
 	}
-	t.closeProducer()
-	t.state.Acks = acks
+	cs.closeProducer()
+	cs.state.Acks = acks
 	var err error
-	if t.state.Producing {
-		err = t.openProducer()
+	if cs.state.Producing {
+		err = cs.openProducer()
 	}
-	t.state.Producing = t.producer != nil
-	t.report("The producer now uses acks="+acks, acksSettings[acks].meaning)
-	if t.producer != nil {
-		t.producer.writing.Store(true)
+	cs.state.Producing = cs.producer != nil
+	cs.report("The producer now uses acks="+acks, acksSettings[acks].meaning)
+	if cs.producer != nil {
+		cs.producer.writing.Store(true)
 	}
 	return err
 }
 
-func (t *Clients) openProducer() error {
-	if t.producer != nil {
+func (cs *Clients) openProducer() error {
+	if cs.producer != nil {
 		return nil
 	}
 	opts := []kgo.Opt{
-		kgo.DefaultProduceTopic(topic), kgo.RequiredAcks(acksSettings[t.state.Acks].acks), kgo.ProducerLinger(0),
+		kgo.DefaultProduceTopic(topic), kgo.RequiredAcks(acksSettings[cs.state.Acks].acks), kgo.ProducerLinger(0),
 		kgo.RecordPartitioner(kgo.RoundRobinPartitioner()), kgo.ProduceRequestTimeout(3 * time.Second),
 	}
-	if t.state.Acks != "all" {
+	if cs.state.Acks != "all" {
 		opts = append(opts, kgo.DisableIdempotentWrite()) // idempotence needs acks=all
 	}
-	p := &producer{viewer: t.viewer, placed: t.placed}
-	if err := t.connect(&p.worker, "checkout", p.work, opts...); err != nil {
+	p := &producer{viewer: cs.viewer, placed: cs.placed}
+	if err := cs.connect(&p.worker, "checkout", p.work, opts...); err != nil {
 		return err
 	}
-	t.producer = p
+	cs.producer = p
 	return nil
 }
 
-func (t *Clients) closeProducer() {
-	if p := t.producer; p != nil {
+func (cs *Clients) closeProducer() {
+	if p := cs.producer; p != nil {
 		p.stop()
-		t.producer, t.placed = nil, p.placed
+		cs.producer, cs.placed = nil, p.placed
 	}
 }
 

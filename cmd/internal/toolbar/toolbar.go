@@ -52,66 +52,66 @@ func Handles(line string) bool {
 
 // Do runs a command: "producer start", "producer stop", "producer acks 0" (or 1, or all), "consumer add" or
 // "consumer kill".
-func (t *Clients) Do(line string) error {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if t.closed {
+func (cs *Clients) Do(line string) error {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	if cs.closed {
 		return brokersim.ErrClosed
 	}
 	switch line {
 	case "producer start":
-		return t.startProducer()
+		return cs.startProducer()
 	case "producer stop":
-		if t.producer != nil {
-			t.producer.writing.Store(false)
+		if cs.producer != nil {
+			cs.producer.writing.Store(false)
 		}
-		t.state.Producing = false
-		t.report("The producer is stopped", "Records that were already sent are still replicated and read.")
+		cs.state.Producing = false
+		cs.report("The producer is stopped", "Records that were already sent are still replicated and read.")
 		return nil
 	case "producer acks 0", "producer acks 1", "producer acks all":
-		return t.setAcks(strings.TrimPrefix(line, "producer acks "))
+		return cs.setAcks(strings.TrimPrefix(line, "producer acks "))
 	case "consumer add":
-		return t.addConsumer()
+		return cs.addConsumer()
 	case "consumer kill":
-		return t.killConsumer()
+		return cs.killConsumer()
 	}
 	return fmt.Errorf("there is no command %.40q; the toolbar has producer start, stop and acks, and consumer add and kill", line)
 }
 
 // report shows the state in the viewer. If step is not "", the viewer also gets a step with this explanation.
-func (t *Clients) report(step, why string) {
-	t.state.Consumers = len(t.consumers)
-	t.viewer.Add(trace.Entry{Kind: trace.Controls, Controls: new(t.state), Text: step, Detail: why})
+func (cs *Clients) report(step, why string) {
+	cs.state.Consumers = len(cs.consumers)
+	cs.viewer.Add(trace.Entry{Kind: trace.Controls, Controls: new(cs.state), Text: step, Detail: why})
 }
 
 // createTopic creates the topic unless it exists.
-func (t *Clients) createTopic() error {
-	if t.c.Partition(topic, 0).Assigned != nil {
+func (cs *Clients) createTopic() error {
+	if cs.c.Partition(topic, 0).Assigned != nil {
 		return nil
 	}
 	up := 0
-	for _, b := range t.c.Brokers() {
+	for _, b := range cs.c.Brokers() {
 		if b.Process() == brokersim.Running {
 			up++
 		}
 	}
-	if up == 0 || t.c.Coordinator().Active() == nil {
+	if up == 0 || cs.c.Coordinator().Active() == nil {
 		return errors.New("the topic " + topic + " cannot be created without a broker and an active coordinator; start them first")
 	}
-	return t.c.CreateTopic(topic, 3, min(2, up))
+	return cs.c.CreateTopic(topic, 3, min(2, up))
 }
 
 // connect gives a worker its client, and starts its work. The client has a link of its own, and timeouts that are
 // short enough to watch.
-func (t *Clients) connect(w *worker, name string, work func(context.Context), opts ...kgo.Opt) (err error) {
-	if err := t.createTopic(); err != nil {
+func (cs *Clients) connect(w *worker, name string, work func(context.Context), opts ...kgo.Opt) (err error) {
+	if err := cs.createTopic(); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	w.name, w.cancel = name, cancel
 	w.client, err = kgo.NewClient(append(opts,
 		kgo.WithContext(ctx),
-		kgo.SeedBrokers(t.c.Operator(name).Addrs()...), kgo.Dialer(t.c.Operator(name).Dial), kgo.ClientID(name),
+		kgo.SeedBrokers(cs.c.Operator(name).Addrs()...), kgo.Dialer(cs.c.Operator(name).Dial), kgo.ClientID(name),
 		kgo.MetadataMinAge(100*time.Millisecond), kgo.MetadataMaxAge(5*time.Second), kgo.RequestTimeoutOverhead(2*time.Second),
 		kgo.RetryBackoffFn(func(int) time.Duration { return 100 * time.Millisecond }),
 	)...)
@@ -124,15 +124,15 @@ func (t *Clients) connect(w *worker, name string, work func(context.Context), op
 }
 
 // Close ends all clients.
-func (t *Clients) Close() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.closed = true
-	t.closeProducer()
-	for _, c := range t.consumers {
+func (cs *Clients) Close() {
+	cs.mu.Lock()
+	defer cs.mu.Unlock()
+	cs.closed = true
+	cs.closeProducer()
+	for _, c := range cs.consumers {
 		c.kill()
 	}
-	t.consumers = nil
+	cs.consumers = nil
 }
 
 // A worker is a client and the goroutine that uses it.

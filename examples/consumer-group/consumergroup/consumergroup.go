@@ -63,30 +63,30 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 }
 
 // runSteps runs all steps of the example. Each step is announced, carried out, and then checked.
-func (t *demo) runSteps() error {
+func (dm *demo) runSteps() error {
 	for _, s := range []step{
-		{"ann joins", t.joins("ann"), false},
-		{"bob joins", t.joins("bob"), false},
-		{"cay joins", t.joins("cay"), false},
-		{"dan joins, as till-4", t.joins("dan"), false},
-		{"dan's process restarts", t.restarts("dan"), true},
-		{"bob leaves", t.leaves("bob"), false},
-		{"cay crashes", t.crashes("cay"), false},
-		{"eve joins", t.joins("eve"), false},
-		{"ann, the group leader, crashes", t.crashes("ann", "dan"), false},
-		{"the active coordinator is killed", t.coordinatorDies, true},
-		{"the group coordinator is killed", t.groupCoordinatorDies, true},
+		{"ann joins", dm.joins("ann"), false},
+		{"bob joins", dm.joins("bob"), false},
+		{"cay joins", dm.joins("cay"), false},
+		{"dan joins, as till-4", dm.joins("dan"), false},
+		{"dan's process restarts", dm.restarts("dan"), true},
+		{"bob leaves", dm.leaves("bob"), false},
+		{"cay crashes", dm.crashes("cay"), false},
+		{"eve joins", dm.joins("eve"), false},
+		{"ann, the group leader, crashes", dm.crashes("ann", "dan"), false},
+		{"the active coordinator is killed", dm.coordinatorDies, true},
+		{"the group coordinator is killed", dm.groupCoordinatorDies, true},
 	} {
-		if err := t.runStep(s); err != nil {
+		if err := dm.runStep(s); err != nil {
 			return fmt.Errorf("%s: %w", s.what, err)
 		}
 	}
 	return nil
 }
 
-func (t *demo) joins(name string) action {
+func (dm *demo) joins(name string) action {
 	return func() (_ []zombie, err error) {
-		t.members[name], err = newMember(t.cluster, name)
+		dm.members[name], err = newMember(dm.cluster, name)
 		return nil, err
 	}
 }
@@ -94,64 +94,64 @@ func (t *demo) joins(name string) action {
 // restarts ends a static member's process and starts it again. A static member does not
 // send LeaveGroup, so the new process replaces the old one in the group. The old
 // process becomes a zombie that still believes it is the member.
-func (t *demo) restarts(name string) action {
+func (dm *demo) restarts(name string) action {
 	return func() ([]zombie, error) {
-		before := t.members[name].zombie(name + "'s previous process")
-		t.members[name].Close()
-		_, err := t.joins(name)()
+		before := dm.members[name].zombie(name + "'s previous process")
+		dm.members[name].Close()
+		_, err := dm.joins(name)()
 		return []zombie{before}, err
 	}
 }
 
-func (t *demo) leaves(name string) action {
+func (dm *demo) leaves(name string) action {
 	return func() ([]zombie, error) {
-		t.members[name].Close()
-		delete(t.members, name)
+		dm.members[name].Close()
+		delete(dm.members, name)
 		return nil, nil
 	}
 }
 
 // crashes kills a member without a LeaveGroup, so the group notices only when its session times out. Each of
 // staleMembers adds another zombie: that member as it was before the rebalance that follows.
-func (t *demo) crashes(name string, staleMembers ...string) action {
+func (dm *demo) crashes(name string, staleMembers ...string) action {
 	return func() (zombies []zombie, _ error) {
 		for _, s := range staleMembers {
-			zombies = append(zombies, t.members[s].zombie(s+", unaware of the rebalance,"))
+			zombies = append(zombies, dm.members[s].zombie(s+", unaware of the rebalance,"))
 		}
-		zombies = append(zombies, t.members[name].zombie(name))
-		t.members[name].Crash()
-		delete(t.members, name)
+		zombies = append(zombies, dm.members[name].zombie(name))
+		dm.members[name].Crash()
+		delete(dm.members, name)
 		return zombies, nil
 	}
 }
 
-func (t *demo) coordinatorDies() ([]zombie, error) {
-	err := t.cluster.Coordinator().Active().Kill()
-	return nil, errors.Join(err, t.cluster.Wait(t.ctx, brokersim.ActiveCoordinator()), t.sleep(session+heartbeat))
+func (dm *demo) coordinatorDies() ([]zombie, error) {
+	err := dm.cluster.Coordinator().Active().Kill()
+	return nil, errors.Join(err, dm.cluster.Wait(dm.ctx, brokersim.ActiveCoordinator()), dm.sleep(session+heartbeat))
 }
 
-func (t *demo) groupCoordinatorDies() ([]zombie, error) {
-	g, _ := t.cluster.Snapshot().Group(group)
-	err := errors.Join(t.cluster.Broker(g.Broker).Kill(), t.cluster.Wait(t.ctx, brokersim.GroupServed(group)))
-	g, _ = t.cluster.Snapshot().Group(group)
-	t.narrator.Say("broker %d is now the group coordinator", g.Broker)
-	return nil, errors.Join(err, t.sleep(session+heartbeat))
+func (dm *demo) groupCoordinatorDies() ([]zombie, error) {
+	g, _ := dm.cluster.Snapshot().Group(group)
+	err := errors.Join(dm.cluster.Broker(g.Broker).Kill(), dm.cluster.Wait(dm.ctx, brokersim.GroupServed(group)))
+	g, _ = dm.cluster.Snapshot().Group(group)
+	dm.narrator.Say("broker %d is now the group coordinator", g.Broker)
+	return nil, errors.Join(err, dm.sleep(session+heartbeat))
 }
 
 // sleep waits for d or until the context ends. The steps use it to give sessions time to expire.
-func (t *demo) sleep(d time.Duration) error {
+func (dm *demo) sleep(d time.Duration) error {
 	select {
 	case <-time.After(d):
 		return nil
-	case <-t.ctx.Done():
-		return t.ctx.Err()
+	case <-dm.ctx.Done():
+		return dm.ctx.Err()
 	}
 }
 
 // close ends the members that are left.
-func (t *demo) close() {
-	for _, m := range t.members {
+func (dm *demo) close() {
+	for _, m := range dm.members {
 		m.Close()
 	}
-	clear(t.members)
+	clear(dm.members)
 }

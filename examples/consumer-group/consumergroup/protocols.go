@@ -81,13 +81,13 @@ type stopwatch struct {
 	total    time.Duration
 }
 
-func (w *stopwatch) revoked(ctx context.Context, _ *kgo.Client, taken map[string][]int32) {
-	w.mu.Lock()
+func (s *stopwatch) revoked(ctx context.Context, _ *kgo.Client, taken map[string][]int32) {
+	s.mu.Lock()
 	for _, p := range taken[story.Topic] {
-		w.since[p] = time.Now()
-		w.consumed--
+		s.since[p] = time.Now()
+		s.consumed--
 	}
-	w.mu.Unlock()
+	s.mu.Unlock()
 	if len(taken[story.Topic]) > 0 {
 		select {
 		case <-time.After(revocation):
@@ -96,36 +96,36 @@ func (w *stopwatch) revoked(ctx context.Context, _ *kgo.Client, taken map[string
 	}
 }
 
-func (w *stopwatch) assigned(_ context.Context, _ *kgo.Client, given map[string][]int32) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
+func (s *stopwatch) assigned(_ context.Context, _ *kgo.Client, given map[string][]int32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
 	for _, p := range given[story.Topic] {
-		if since, ok := w.since[p]; ok {
-			w.stopped, w.total = w.stopped+1, w.total+time.Since(since)
+		if since, ok := s.since[p]; ok {
+			s.stopped, s.total = s.stopped+1, s.total+time.Since(since)
 		}
-		delete(w.since, p)
-		w.consumed++
+		delete(s.since, p)
+		s.consumed++
 	}
 	select {
-	case w.changed <- struct{}{}:
+	case s.changed <- struct{}{}:
 	default:
 	}
 }
 
 // awaitAllConsumed waits until every partition has a consumer, and returns what was measured since the last call.
-func (w *stopwatch) awaitAllConsumed(ctx context.Context) (stopped int, total time.Duration, _ error) {
+func (s *stopwatch) awaitAllConsumed(ctx context.Context) (stopped int, total time.Duration, _ error) {
 	for {
-		w.mu.Lock()
-		done := w.consumed == partitions
+		s.mu.Lock()
+		done := s.consumed == partitions
 		if done {
-			stopped, total, w.stopped, w.total = w.stopped, w.total, 0, 0
+			stopped, total, s.stopped, s.total = s.stopped, s.total, 0, 0
 		}
-		w.mu.Unlock()
+		s.mu.Unlock()
 		if done {
 			return stopped, total, nil
 		}
 		select {
-		case <-w.changed:
+		case <-s.changed:
 		case <-ctx.Done():
 			return 0, 0, ctx.Err()
 		}

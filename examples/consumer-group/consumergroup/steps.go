@@ -52,36 +52,36 @@ type action func() ([]zombie, error)
 
 // runStep carries out a step, waits until the group is stable, and records which member owns
 // which partitions. Then the zombies try to commit.
-func (t *demo) runStep(s step) error {
-	t.narrator.Heading("%s", s.what)
-	t.narrator.Zero()
-	before, _ := t.cluster.Snapshot().Group(group)
-	for _, m := range t.members {
+func (dm *demo) runStep(s step) error {
+	dm.narrator.Heading("%s", s.what)
+	dm.narrator.Zero()
+	before, _ := dm.cluster.Snapshot().Group(group)
+	for _, m := range dm.members {
 		m.gaveUp.Store(false)
 	}
 	zombies, err := s.do()
 	if err != nil {
 		return err
 	}
-	if err := t.cluster.Wait(t.ctx, brokersim.All(brokersim.GroupStable(group, len(t.members)), t.membersKnowGeneration)); err != nil {
+	if err := dm.cluster.Wait(dm.ctx, brokersim.All(brokersim.GroupStable(group, len(dm.members)), dm.membersKnowGeneration)); err != nil {
 		return err
 	}
-	g, _ := t.cluster.Snapshot().Group(group)
-	t.verdict.Steps++
+	g, _ := dm.cluster.Snapshot().Group(group)
+	dm.verdict.Steps++
 	if ownedOnce(g) {
-		t.verdict.OwnedOnce++
+		dm.verdict.OwnedOnce++
 	}
 	kept := g.Generation == before.Generation
-	if s.quiet && !t.gaveUp() {
-		t.verdict.Quiet++
+	if s.quiet && !dm.gaveUp() {
+		dm.verdict.Quiet++
 		if kept {
-			t.verdict.Kept++
+			dm.verdict.Kept++
 		}
 	}
-	t.narrator.Say("generation %d, %s: %s", g.Generation, map[bool]string{true: "unchanged", false: "new"}[kept], story.Owners(g))
-	t.addRow(s.what, g)
+	dm.narrator.Say("generation %d, %s: %s", g.Generation, map[bool]string{true: "unchanged", false: "new"}[kept], story.Owners(g))
+	dm.addRow(s.what, g)
 	for _, z := range zombies {
-		if err := t.commitAsZombie(z); err != nil {
+		if err := dm.commitAsZombie(z); err != nil {
 			return err
 		}
 	}
@@ -90,10 +90,10 @@ func (t *demo) runStep(s step) error {
 
 // gaveUp reports whether any client gave up its partitions by itself in this step, and prints
 // which. A rebalance is expected in that case.
-func (t *demo) gaveUp() (found bool) {
-	for _, name := range slices.Sorted(maps.Keys(t.members)) {
-		if t.members[name].gaveUp.Load() {
-			t.narrator.Say("%s's client did not find the group coordinator in three tries, and rejoined the group", name)
+func (dm *demo) gaveUp() (found bool) {
+	for _, name := range slices.Sorted(maps.Keys(dm.members)) {
+		if dm.members[name].gaveUp.Load() {
+			dm.narrator.Say("%s's client did not find the group coordinator in three tries, and rejoined the group", name)
 			found = true
 		}
 	}
@@ -102,9 +102,9 @@ func (t *demo) gaveUp() (found bool) {
 
 // membersKnowGeneration is a condition that holds when every client has a current member id and the
 // current generation. From then on, commits with an older id or generation are rejected.
-func (t *demo) membersKnowGeneration(s brokersim.Snapshot) (bool, string) {
+func (dm *demo) membersKnowGeneration(s brokersim.Snapshot) (bool, string) {
 	g, _ := s.Group(group)
-	for name, m := range t.members {
+	for name, m := range dm.members {
 		id, generation := m.client.GroupMetadata()
 		listed := slices.ContainsFunc(g.Members, func(m brokersim.GroupMember) bool { return m.ID == id })
 		if !listed || generation != g.Generation {
@@ -131,10 +131,10 @@ func ownedOnce(g brokersim.GroupState) bool {
 }
 
 // addRow adds a line to the table of owners.
-func (t *demo) addRow(what string, g brokersim.GroupState) {
+func (dm *demo) addRow(what string, g brokersim.GroupState) {
 	names := []string{"ann", "bob", "cay", "dan", "eve"}
-	if len(t.table) == 0 {
-		t.table = append(t.table, fmt.Sprintf("  %-34s %10s   %s", "after", "generation", columns(names)))
+	if len(dm.table) == 0 {
+		dm.table = append(dm.table, fmt.Sprintf("  %-34s %10s   %s", "after", "generation", columns(names)))
 	}
 	cells := make([]string, len(names))
 	for i, name := range names {
@@ -148,7 +148,7 @@ func (t *demo) addRow(what string, g brokersim.GroupState) {
 			}
 		}
 	}
-	t.table = append(t.table, fmt.Sprintf("  %-34s %10d   %s", what, g.Generation, columns(cells)))
+	dm.table = append(dm.table, fmt.Sprintf("  %-34s %10d   %s", what, g.Generation, columns(cells)))
 }
 
 func columns(cells []string) string {
@@ -160,16 +160,16 @@ func columns(cells []string) string {
 }
 
 // commitAsZombie sends a zombie's offset commit, and records whether it was rejected.
-func (t *demo) commitAsZombie(z zombie) error {
-	t.verdict.Zombies++
-	err := z.commit(t.ctx, t.cluster)
+func (dm *demo) commitAsZombie(z zombie) error {
+	dm.verdict.Zombies++
+	err := z.commit(dm.ctx, dm.cluster)
 	var rejection *kerr.Error
 	switch {
 	case err == nil:
-		t.narrator.Say("%s commits for generation %d and is accepted", z.who, z.generation)
+		dm.narrator.Say("%s commits for generation %d and is accepted", z.who, z.generation)
 	case errors.As(err, &rejection):
-		t.verdict.Refused++
-		t.narrator.Say("%s commits for generation %d and is rejected: %v", z.who, z.generation, err)
+		dm.verdict.Refused++
+		dm.narrator.Say("%s commits for generation %d and is rejected: %v", z.who, z.generation, err)
 	default:
 		return err
 	}

@@ -29,16 +29,16 @@ func (v verdict) OK() bool       { return v.without.ok() && v.with.ok() }
 func (v verdict) String() string { return "verdict: " + v.with.String() }
 
 // audit reads the prices as a downstream consumer would, counts them, and prints the log around one order.
-func (t *demo) audit(order int64) (tally, error) {
-	all, err := t.read(kgo.ReadUncommitted())
+func (d *demo) audit(order int64) (tally, error) {
+	all, err := d.read(kgo.ReadUncommitted())
 	if err != nil {
 		return tally{}, err
 	}
-	committed, err := t.read(kgo.ReadCommitted())
+	committed, err := d.read(kgo.ReadCommitted())
 	if err != nil {
 		return tally{}, err
 	}
-	reader, delivered := t.history.Reader("audit"), map[int64]bool{}
+	reader, delivered := d.history.Reader("audit"), map[int64]bool{}
 	for _, r := range committed {
 		if !r.Attrs.IsControl() {
 			reader.Read(r.Topic, r.Partition, r.Offset, string(r.Key))
@@ -46,27 +46,27 @@ func (t *demo) audit(order int64) (tally, error) {
 		}
 	}
 	reader.Finished(priced)
-	prices, broken := t.history.Count(priced), t.history.Broken()
-	result := tally{t.history.Count(story.Topic).Acked, prices.Read, prices.Doubled, broken}
-	t.narrator.ConcludeWith("verdict: " + result.String())
+	prices, broken := d.history.Count(priced), d.history.Broken()
+	result := tally{d.history.Count(story.Topic).Acked, prices.Read, prices.Doubled, broken}
+	d.narrator.ConcludeWith("verdict: " + result.String())
 
-	t.printLog(all, delivered, order)
+	d.printLog(all, delivered, order)
 	for _, err := range broken {
-		t.narrator.Print("broken: " + err.Error())
+		d.narrator.Print("broken: " + err.Error())
 	}
 	return result, nil
 }
 
 // read returns the log of prices with its markers.
-func (t *demo) read(level kgo.IsolationLevel) (log []*kgo.Record, _ error) {
-	client, err := story.NewClient(t.cluster, kgo.ClientID("audit"), kgo.ConsumeTopics(priced), kgo.FetchIsolationLevel(level), kgo.KeepControlRecords())
+func (d *demo) read(level kgo.IsolationLevel) (log []*kgo.Record, _ error) {
+	client, err := story.NewClient(d.cluster, kgo.ClientID("audit"), kgo.ConsumeTopics(priced), kgo.FetchIsolationLevel(level), kgo.KeepControlRecords())
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close()
-	p, _ := t.cluster.Snapshot().Partition(priced, 0)
+	p, _ := d.cluster.Snapshot().Partition(priced, 0)
 	for len(log) == 0 || log[len(log)-1].Offset+1 < p.HighWatermark {
-		fetches := client.PollFetches(t.ctx)
+		fetches := client.PollFetches(d.ctx)
 		if err := fetches.Err(); err != nil {
 			return nil, fmt.Errorf("reading the prices: %w", err)
 		}
@@ -76,12 +76,12 @@ func (t *demo) read(level kgo.IsolationLevel) (log []*kgo.Record, _ error) {
 }
 
 // printLog prints the log from the price before an order to the one after it.
-func (t *demo) printLog(log []*kgo.Record, delivered map[int64]bool, order int64) {
+func (d *demo) printLog(log []*kgo.Record, delivered map[int64]bool, order int64) {
 	find := func(order int64) int {
 		return slices.IndexFunc(log, func(r *kgo.Record) bool { return string(r.Key) == orderKey(order) })
 	}
-	t.narrator.Heading("priced-0 where the program was killed")
-	t.narrator.Print("  offset  in the log            a read_committed consumer")
+	d.narrator.Heading("priced-0 where the program was killed")
+	d.narrator.Print("  offset  in the log            a read_committed consumer")
 	for i, last := max(0, find(order-1)), find(order+1); i <= last; i++ {
 		r, marker := log[i], kmsg.ControlRecordKey{}
 		what := fmt.Sprintf("price of %s   skips it", r.Key)
@@ -90,6 +90,6 @@ func (t *demo) printLog(log []*kgo.Record, delivered map[int64]bool, order int64
 		} else if r.Attrs.IsControl() && marker.ReadFrom(r.Key) == nil {
 			what = fmt.Sprintf("marker: %v", marker.Type)
 		}
-		t.narrator.Print(fmt.Sprintf("  %6d  %s", r.Offset, what))
+		d.narrator.Print(fmt.Sprintf("  %6d  %s", r.Offset, what))
 	}
 }

@@ -64,52 +64,52 @@ type demo struct {
 	lastEvent uint64 // the newest event that was narrated or skipped; 0 between faults, when events are not narrated
 }
 
-func (t *demo) run(opts []brokersim.Option) (_ tally, err error) {
-	t.cluster, err = brokersim.New(t.ctx, append(opts,
+func (d *demo) run(opts []brokersim.Option) (_ tally, err error) {
+	d.cluster, err = brokersim.New(d.ctx, append(opts,
 		brokersim.Topic(story.Topic, 1, 3), brokersim.Topic(priced, 1, 3),
 		brokersim.BrokerConfig("min.insync.replicas=2", "offsets.topic.num.partitions=3", "transaction.state.log.num.partitions=3"),
 	)...)
 	if err != nil {
 		return tally{}, err
 	}
-	defer t.cluster.Close()
-	t.narrator.Record(t.cluster, map[bool]string{false: "At least once", true: "Exactly once"}[t.transactional])
-	if err := t.placeOrders(); err != nil {
+	defer d.cluster.Close()
+	d.narrator.Record(d.cluster, map[bool]string{false: "At least once", true: "Exactly once"}[d.transactional])
+	if err := d.placeOrders(); err != nil {
 		return tally{}, err
 	}
-	t.pricer = &pricer{cluster: t.cluster, transactional: t.transactional, reports: t.history.Producer(id)}
-	defer t.pricer.kill()
-	if err := t.pricer.start(t.ctx); err != nil {
+	d.pricer = &pricer{cluster: d.cluster, transactional: d.transactional, reports: d.history.Producer(id)}
+	defer d.pricer.kill()
+	if err := d.pricer.start(d.ctx); err != nil {
 		return tally{}, err
 	}
-	for i, m := range t.faults() {
-		if err := t.inject(m, t.orders*int64(i+1)/4); err != nil {
+	for i, m := range d.faults() {
+		if err := d.inject(m, d.orders*int64(i+1)/4); err != nil {
 			return tally{}, fmt.Errorf("%s: %w", m.what, err)
 		}
 	}
-	if err := t.workUpTo(t.orders); err != nil {
+	if err := d.workUpTo(d.orders); err != nil {
 		return tally{}, err
 	}
-	return t.audit(t.orders / 4)
+	return d.audit(d.orders / 4)
 }
 
 // orderKey returns the key of the order at an offset, and of its price.
 func orderKey(order int64) string { return fmt.Sprintf("order-%04d", order) }
 
-func (t *demo) placeOrders() error {
-	shop, err := story.NewClient(t.cluster, kgo.ClientID("shop"), kgo.DefaultProduceTopic(story.Topic))
+func (d *demo) placeOrders() error {
+	shop, err := story.NewClient(d.cluster, kgo.ClientID("shop"), kgo.DefaultProduceTopic(story.Topic))
 	if err != nil {
 		return err
 	}
 	defer shop.Close()
-	reports := t.history.Producer("shop")
+	reports := d.history.Producer("shop")
 	var orders []*kgo.Record
 	var sent []*history.Send
-	for n := range t.orders {
+	for n := range d.orders {
 		orders = append(orders, kgo.KeyStringRecord(orderKey(n), "one of everything, please"))
 		sent = append(sent, reports.Sending(story.Topic, orderKey(n)))
 	}
-	if err := shop.ProduceSync(t.ctx, orders...).FirstErr(); err != nil {
+	if err := shop.ProduceSync(d.ctx, orders...).FirstErr(); err != nil {
 		return fmt.Errorf("placing the orders: %w", err)
 	}
 	for i, order := range orders {
@@ -120,29 +120,29 @@ func (t *demo) placeOrders() error {
 
 // workUpTo runs the program until it has committed the orders below an offset, and their prices are
 // visible to consumers.
-func (t *demo) workUpTo(offset int64) error {
-	for t.pricer.committed < offset {
-		_, err := t.pricer.write(t.ctx)
+func (d *demo) workUpTo(offset int64) error {
+	for d.pricer.committed < offset {
+		_, err := d.pricer.write(d.ctx)
 		if err == nil {
-			err = t.pricer.commit(t.ctx)
+			err = d.pricer.commit(d.ctx)
 		}
-		if err := t.supervise(err); err != nil {
+		if err := d.supervise(err); err != nil {
 			return err
 		}
 	}
-	if !t.transactional {
+	if !d.transactional {
 		return nil
 	}
-	return t.cluster.Wait(t.ctx, brokersim.TransactionEnded(id))
+	return d.cluster.Wait(d.ctx, brokersim.TransactionEnded(id))
 }
 
 // supervise restarts the program if it has ended with an error; it needs no other recovery. kgo may give
 // up while a broker is dead, because it asks random brokers for that broker's successor only three times.
-func (t *demo) supervise(ended error) error {
-	for tries := 0; ended != nil && t.ctx.Err() == nil && tries < 20; tries++ {
-		t.say("the program fails, and is started again: %v", ended)
-		t.pricer.kill()
-		ended = t.pricer.start(t.ctx)
+func (d *demo) supervise(ended error) error {
+	for tries := 0; ended != nil && d.ctx.Err() == nil && tries < 20; tries++ {
+		d.say("the program fails, and is started again: %v", ended)
+		d.pricer.kill()
+		ended = d.pricer.start(d.ctx)
 	}
 	return ended
 }

@@ -15,9 +15,9 @@ type fault struct {
 	lesson string
 }
 
-func (t *demo) faults() []fault {
+func (d *demo) faults() []fault {
 	const program, leader = "the program is killed", "the leader of priced-0 is killed"
-	if !t.transactional {
+	if !d.transactional {
 		return []fault{
 			{"Program dies", program, nil, "The price is written and the offset is not. Nothing ties the two together, so the order is priced again."},
 			{"Leader dies", leader, leaderOfPrices, "The price was acknowledged, so the next leader has it. No transaction is needed for that."},
@@ -49,104 +49,104 @@ func transactionCoordinator(s brokersim.Snapshot) int32 {
 }
 
 // inject runs the program without narration up to an order, and then narrates that order with the fault injected.
-func (t *demo) inject(m fault, order int64) error {
-	if err := t.workUpTo(order); err != nil {
+func (d *demo) inject(m fault, order int64) error {
+	if err := d.workUpTo(order); err != nil {
 		return err
 	}
-	t.narrator.Chapter(m.title, "at %s %s", orderKey(order), m.what)
-	t.narrator.Zero()
-	t.lastEvent = t.cluster.Snapshot().Seq
-	defer func() { t.lastEvent = 0 }()
-	if err := t.write(); err != nil {
+	d.narrator.Chapter(m.title, "at %s %s", orderKey(order), m.what)
+	d.narrator.Zero()
+	d.lastEvent = d.cluster.Snapshot().Seq
+	defer func() { d.lastEvent = 0 }()
+	if err := d.write(); err != nil {
 		return err
 	}
 	var err error
 	if m.victim == nil {
-		err = t.killProgram()
+		err = d.killProgram()
 	} else {
-		err = t.killBroker(m.victim)
+		err = d.killBroker(m.victim)
 	}
 	if err == nil {
-		t.narrator.Explain("  " + m.lesson)
+		d.narrator.Explain("  " + m.lesson)
 	}
 	return err
 }
 
-func (t *demo) killProgram() error {
-	t.pricer.kill()
-	t.say("the program is killed before it commits, and is started again")
-	if err := t.pricer.start(t.ctx); err != nil {
+func (d *demo) killProgram() error {
+	d.pricer.kill()
+	d.say("the program is killed before it commits, and is started again")
+	if err := d.pricer.start(d.ctx); err != nil {
 		return err
 	}
-	if err := t.write(); err != nil {
+	if err := d.write(); err != nil {
 		return err
 	}
-	return t.commit()
+	return d.commit()
 }
 
 // killBroker kills the broker that has a role, and restarts it after the current order is committed.
-func (t *demo) killBroker(role func(brokersim.Snapshot) int32) error {
-	victim, err := t.awaitRoleHolder(role, 0)
+func (d *demo) killBroker(role func(brokersim.Snapshot) int32) error {
+	victim, err := d.awaitRoleHolder(role, 0)
 	if err != nil {
 		return err
 	}
 	if err := victim.Kill(); err != nil {
 		return err
 	}
-	if _, err := t.awaitRoleHolder(role, victim.ID()); err != nil {
+	if _, err := d.awaitRoleHolder(role, victim.ID()); err != nil {
 		return err
 	}
-	if err := errors.Join(t.commit(), victim.Start()); err != nil {
+	if err := errors.Join(d.commit(), victim.Start()); err != nil {
 		return err
 	}
-	t.narrator.Say("broker %d is started again", victim.ID())
-	return t.cluster.Wait(t.ctx, brokersim.FullISR())
+	d.narrator.Say("broker %d is started again", victim.ID())
+	return d.cluster.Wait(d.ctx, brokersim.FullISR())
 }
 
 // awaitRoleHolder waits until a broker other than not has the role, and returns that broker.
-func (t *demo) awaitRoleHolder(role func(brokersim.Snapshot) int32, not int32) (b *brokersim.Broker, _ error) {
-	err := t.cluster.Wait(t.ctx, func(s brokersim.Snapshot) (bool, string) {
-		b = t.cluster.Broker(role(s))
+func (d *demo) awaitRoleHolder(role func(brokersim.Snapshot) int32, not int32) (b *brokersim.Broker, _ error) {
+	err := d.cluster.Wait(d.ctx, func(s brokersim.Snapshot) (bool, string) {
+		b = d.cluster.Broker(role(s))
 		return b != nil && b.ID() != not, "a broker to take over"
 	})
 	return b, err
 }
 
 // write makes the program write the next price, and prints whether consumers can see it.
-func (t *demo) write() error {
-	price, err := t.pricer.write(t.ctx)
-	for ; err != nil; price, err = t.pricer.write(t.ctx) {
-		if err := t.supervise(err); err != nil {
+func (d *demo) write() error {
+	price, err := d.pricer.write(d.ctx)
+	for ; err != nil; price, err = d.pricer.write(d.ctx) {
+		if err := d.supervise(err); err != nil {
 			return err
 		}
 	}
 	readers := "consumers can read it immediately"
-	if p, _ := t.cluster.Snapshot().Partition(priced, 0); p.LastStable <= price.Offset {
+	if p, _ := d.cluster.Snapshot().Partition(priced, 0); p.LastStable <= price.Offset {
 		readers = "that is the last stable offset, and consumers wait there"
 	}
-	t.say("the price of %s is written at offset %d: %s", price.Key, price.Offset, readers)
+	d.say("the price of %s is written at offset %d: %s", price.Key, price.Offset, readers)
 	return nil
 }
 
 // commit commits the current order, restarting the program if necessary.
-func (t *demo) commit() error {
-	order := t.pricer.order.Offset
-	if err := t.supervise(t.pricer.commit(t.ctx)); err != nil {
+func (d *demo) commit() error {
+	order := d.pricer.order.Offset
+	if err := d.supervise(d.pricer.commit(d.ctx)); err != nil {
 		return err
 	}
-	if err := t.workUpTo(order + 1); err != nil {
+	if err := d.workUpTo(order + 1); err != nil {
 		return err
 	}
-	t.say("%s is committed", orderKey(order))
+	d.say("%s is committed", orderKey(order))
 	return nil
 }
 
 // say prints a message. During a fault, it first narrates the events that have happened since the last message.
-func (t *demo) say(format string, args ...any) {
-	if t.lastEvent != 0 {
-		t.lastEvent = t.narrator.Retell(t.ctx, t.cluster, t.lastEvent,
+func (d *demo) say(format string, args ...any) {
+	if d.lastEvent != 0 {
+		d.lastEvent = d.narrator.Retell(d.ctx, d.cluster, d.lastEvent,
 			event.TransactionBegun, event.TransactionPrepared, event.TransactionEnded, event.TransactionTimedOut, event.ProducerFenced,
 			event.BrokerKilled, event.LeaderElected, event.TransactionsLoaded, event.OffsetsLoaded)
 	}
-	t.narrator.Say(format, args...)
+	d.narrator.Say(format, args...)
 }

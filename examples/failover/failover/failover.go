@@ -87,52 +87,52 @@ type demo struct {
 	shop     *story.Producer
 }
 
-func (t *demo) runSteps() error {
-	if err := t.placeOrders(299); err != nil {
+func (d *demo) runSteps() error {
+	if err := d.placeOrders(299); err != nil {
 		return err
 	}
-	if err := t.cluster.Wait(t.ctx, brokersim.FullISR()); err != nil {
+	if err := d.cluster.Wait(d.ctx, brokersim.FullISR()); err != nil {
 		return err
 	}
-	acked, _ := t.ledger.Counts()
-	t.narrator.Say("%d orders acknowledged, every ISR is full", acked)
+	acked, _ := d.ledger.Counts()
+	d.narrator.Say("%d orders acknowledged, every ISR is full", acked)
 
-	victim := t.cluster.Leader(story.Topic, 0)
-	if err := t.crash(victim); err != nil {
+	victim := d.cluster.Leader(story.Topic, 0)
+	if err := d.crash(victim); err != nil {
 		return err
 	}
-	if err := t.restart(victim); err != nil {
+	if err := d.restart(victim); err != nil {
 		return err
 	}
-	if err := t.electPreferred(); err != nil {
+	if err := d.electPreferred(); err != nil {
 		return err
 	}
-	if err := t.placeOrders(200); err != nil {
+	if err := d.placeOrders(200); err != nil {
 		return err
 	}
-	t.shop.Settle()
-	return describeTopic(t.ctx, t.narrator, t.cluster)
+	d.shop.Settle()
+	return describeTopic(d.ctx, d.narrator, d.cluster)
 }
 
-func (t *demo) placeOrders(n int) error { return t.shop.Place(t.ctx, n, pause) }
+func (d *demo) placeOrders(n int) error { return d.shop.Place(d.ctx, n, pause) }
 
 // crash kills the victim while orders keep coming.
-func (t *demo) crash(victim *brokersim.Broker) error {
+func (d *demo) crash(victim *brokersim.Broker) error {
 	var led []int32
-	for _, p := range t.cluster.Snapshot().Partitions {
+	for _, p := range d.cluster.Snapshot().Partitions {
 		if p.Leader == victim.ID() {
 			led = append(led, p.Partition)
 		}
 	}
-	t.narrator.Chapter("Failover", "broker %d, which leads partition %v, is killed under load", victim.ID(), led)
-	t.narrator.Follow(t.cluster, event.BrokerKilled, event.BrokerGone, event.SessionExpired, event.BrokerFenced,
+	d.narrator.Chapter("Failover", "broker %d, which leads partition %v, is killed under load", victim.ID(), led)
+	d.narrator.Follow(d.cluster, event.BrokerKilled, event.BrokerGone, event.SessionExpired, event.BrokerFenced,
 		event.LeaderElected, event.LeaderLost, event.ISRShrunk, event.ISRGrown, event.BrokerStarted,
 		event.LogRecovered, event.LogTruncated, event.BrokerRegistered, event.BrokerUnfenced)
 
 	flow := make(chan error, 1)
-	go func() { flow <- t.placeOrders(250) }()
-	t.narrator.Zero()
-	t.ledger.Crashed(led)
+	go func() { flow <- d.placeOrders(250) }()
+	d.narrator.Zero()
+	d.ledger.Crashed(led)
 	if err := victim.Kill(); err != nil {
 		return errors.Join(err, <-flow)
 	}
@@ -140,26 +140,26 @@ func (t *demo) crash(victim *brokersim.Broker) error {
 }
 
 // restart starts the dead broker again, with the disk that it left behind.
-func (t *demo) restart(broker *brokersim.Broker) error {
-	t.narrator.Chapter("Recovery", "broker %d returns", broker.ID())
+func (d *demo) restart(broker *brokersim.Broker) error {
+	d.narrator.Chapter("Recovery", "broker %d returns", broker.ID())
 	if err := broker.Start(); err != nil {
 		return err
 	}
-	if err := t.placeOrders(250); err != nil {
+	if err := d.placeOrders(250); err != nil {
 		return err
 	}
-	return t.cluster.Wait(t.ctx, brokersim.FullISR())
+	return d.cluster.Wait(d.ctx, brokersim.FullISR())
 }
 
 // electPreferred requests a preferred leader election, so that the first replica of each partition leads it again.
-func (t *demo) electPreferred() error {
-	t.narrator.Chapter("Preferred leader", "a preferred leader election is requested, as with kafka-leader-election")
-	client, err := story.NewClient(t.cluster)
+func (d *demo) electPreferred() error {
+	d.narrator.Chapter("Preferred leader", "a preferred leader election is requested, as with kafka-leader-election")
+	client, err := story.NewClient(d.cluster)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
-	if _, err := kadm.NewClient(client).ElectLeaders(t.ctx, kadm.ElectPreferredReplica, nil); err != nil {
+	if _, err := kadm.NewClient(client).ElectLeaders(d.ctx, kadm.ElectPreferredReplica, nil); err != nil {
 		return fmt.Errorf("electing preferred leaders: %w", err)
 	}
 	return nil

@@ -47,8 +47,8 @@ var outages = []outage{
 // durableVerdict is the verdict on the orders that were guaranteed to survive.
 type durableVerdict struct{ story.Verdict }
 
-func (k durableVerdict) String() string {
-	return fmt.Sprintf("verdict: acked=%d read=%d lost=%d", k.Acked, k.Read, len(k.Lost))
+func (v durableVerdict) String() string {
+	return fmt.Sprintf("verdict: acked=%d read=%d lost=%d", v.Acked, v.Read, len(v.Lost))
 }
 
 // Run runs the example and writes its narration to out.
@@ -86,11 +86,11 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 
 // run applies the outage to a cluster under load, starts a new cluster from the same
 // directory, and reads the orders back.
-func (d outage) run(ctx context.Context, dir string, opts []brokersim.Option) (v story.Verdict, election string, err error) {
+func (o outage) run(ctx context.Context, dir string, opts []brokersim.Option) (v story.Verdict, election string, err error) {
 	opts = append(opts, brokersim.DataDir(dir),
-		brokersim.Topic(story.Topic, 1, 3, "min.insync.replicas=2", "flush.messages="+d.flush))
+		brokersim.Topic(story.Topic, 1, 3, "min.insync.replicas=2", "flush.messages="+o.flush))
 	ledger := story.NewLedger()
-	if err := d.crashUnderLoad(ctx, ledger, opts); err != nil {
+	if err := o.crashUnderLoad(ctx, ledger, opts); err != nil {
 		return v, "", err
 	}
 	c, err := brokersim.New(ctx, opts...)
@@ -99,25 +99,25 @@ func (d outage) run(ctx context.Context, dir string, opts []brokersim.Option) (v
 	}
 	defer c.Close()
 	narrator := story.NewNarrator(io.Discard) // the terminal shows only the table
-	narrator.Record(c, d.name+": after")
+	narrator.Record(c, o.name+": after")
 	narrator.Chapter("Read back", "every node has started from its disk, and the orders are read back")
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return v, "", err
 	}
-	narrator.Explain(d.why)
+	narrator.Explain(o.why)
 	narrator.Conclude(ledger.Verdict())
 	return ledger.Verdict(), describeElection(ctx, c), nil
 }
 
 // crashUnderLoad takes all nodes down after 200 orders, while some acks are still in flight.
-func (d outage) crashUnderLoad(ctx context.Context, ledger *story.Ledger, opts []brokersim.Option) error {
+func (o outage) crashUnderLoad(ctx context.Context, ledger *story.Ledger, opts []brokersim.Option) error {
 	c, err := brokersim.New(ctx, opts...)
 	if err != nil {
 		return err
 	}
 	defer c.Close()
 	narrator := story.NewNarrator(io.Discard)
-	narrator.Record(c, d.name+": before")
+	narrator.Record(c, o.name+": before")
 	narrator.Chapter("Writes", "200 orders with acks=all on three replicas")
 	shop, err := story.NewProducer(c, ledger, kgo.AllowIdempotentProduceCancellation())
 	if err != nil {
@@ -133,13 +133,13 @@ func (d outage) crashUnderLoad(ctx context.Context, ledger *story.Ledger, opts [
 	if err := shop.Place(placing, 50, time.Millisecond); err != nil {
 		return err
 	}
-	narrator.Chapter("Outage", "%s, while some acks are on their way", d.name)
+	narrator.Chapter("Outage", "%s, while some acks are on their way", o.name)
 	var errs []error
 	for _, b := range c.Brokers() {
-		errs = append(errs, d.broker(b))
+		errs = append(errs, o.broker(b))
 	}
 	for _, n := range c.Coordinator().Nodes() {
-		errs = append(errs, d.node(n))
+		errs = append(errs, o.node(n))
 	}
 	return errors.Join(errs...)
 }

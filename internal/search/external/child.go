@@ -77,35 +77,35 @@ func (j *janitor) start(c command) (*child, error) {
 	return p, nil
 }
 
-func (p *child) closePipes() {
-	for _, pipe := range p.pipes {
+func (c *child) closePipes() {
+	for _, pipe := range c.pipes {
 		pipe.Close()
 	}
 }
 
-func (p *child) signal(s signal) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if !p.ended {
-		signalAll(p.cmd.Process.Pid, p.marker, s)
+func (c *child) signal(s signal) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if !c.ended {
+		signalAll(c.cmd.Process.Pid, c.marker, s)
 	}
 }
 
 // end kills what is left of the child, and returns when its output has been read. The caller of start must call it.
-func (p *child) end() {
-	p.signal(sigKill)
-	<-p.exited
+func (c *child) end() {
+	c.signal(sigKill)
+	<-c.exited
 	select {
-	case <-p.drained:
+	case <-c.drained:
 	case <-time.After(5 * time.Second): // a descendant that no signal has reached holds the pipes
 	}
-	p.signal(sigKill) // a process may have been forked during the first signal
-	p.closePipes()
-	<-p.drained
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.ended = true
-	p.janitor.track(p.cmd.Process.Pid, false)
+	c.signal(sigKill) // a process may have been forked during the first signal
+	c.closePipes()
+	<-c.drained
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.ended = true
+	c.janitor.track(c.cmd.Process.Pid, false)
 }
 
 // run runs a command to its end, or until ctx ends.

@@ -46,32 +46,32 @@ func (e Env) consume() *cobra.Command {
 	return cmd
 }
 
-func (r *consumer) run(c *call) error {
-	pos, err := parsePosition("--offset", r.offset)
+func (con *consumer) run(c *call) error {
+	pos, err := parsePosition("--offset", con.offset)
 	if err != nil {
 		return err
 	}
-	write, err := r.printer(c)
+	write, err := con.printer(c)
 	if err != nil {
 		return err
 	}
-	if err := c.connect(r.group != ""); err != nil { // joining a group counts as a change
+	if err := c.connect(con.group != ""); err != nil { // joining a group counts as a change
 		return err
 	}
-	partitions, err := c.selectPartitions(c.args, r.partitions)
+	partitions, err := c.selectPartitions(c.args, con.partitions)
 	if err != nil {
 		return err
 	}
 	// A log may end with a transaction's marker, and the group's offset is to be committed beyond it.
 	opts, until := []kgo.Opt{kgo.KeepControlRecords(), kgo.FetchMaxWait(500 * time.Millisecond)}, logEnd
-	if r.committed {
+	if con.committed {
 		opts, until = append(opts, kgo.FetchIsolationLevel(kgo.ReadCommitted())), lastStable
 	}
 	spans, err := c.locate(pos, until, partitions)
 	if err != nil {
 		return err
 	}
-	source, err := r.source(c, spans)
+	source, err := con.source(c, spans)
 	if err != nil {
 		return err
 	}
@@ -86,15 +86,15 @@ func (r *consumer) run(c *call) error {
 		client.CloseAllowingRebalance()
 	}()
 	c.progress.stop()
-	if !r.exit && r.num == 0 && console.IsTerminal(c.cmd.ErrOrStderr()) {
+	if !con.exit && con.num == 0 && console.IsTerminal(c.cmd.ErrOrStderr()) {
 		fmt.Fprintln(c.cmd.ErrOrStderr(), "reading until Ctrl-C; -e stops at the end")
 	}
-	return r.read(c, client, newUnread(spans, until), write)
+	return con.read(c, client, newUnread(spans, until), write)
 }
 
 // source returns the client options that select the partitions and start offsets. For a group, it also moves the
 // position in each span to the committed offset.
-func (r *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error) {
+func (con *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error) {
 	type byTopic = map[string]map[int32]kgo.Offset
 	from := byTopic{}
 	for p, s := range spans {
@@ -103,10 +103,10 @@ func (r *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error) 
 		}
 		from[p.Topic][p.Partition] = kgo.NewOffset().At(s.at)
 	}
-	if r.group == "" {
+	if con.group == "" {
 		return []kgo.Opt{kgo.ConsumePartitions(from)}, nil
 	}
-	committed, err := c.admin.FetchOffsets(c.ctx, r.group)
+	committed, err := c.admin.FetchOffsets(c.ctx, con.group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return nil, requestError("fetch the group's offsets", err, "")
 	}
@@ -116,7 +116,7 @@ func (r *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error) 
 		}
 	}
 	return []kgo.Opt{
-		kgo.ConsumerGroup(r.group), kgo.ConsumeTopics(c.args...), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
+		kgo.ConsumerGroup(con.group), kgo.ConsumeTopics(c.args...), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.Balancers(kgo.CooperativeStickyBalancer(), kgo.RangeBalancer()),
 		kgo.AdjustFetchOffsetsFn(func(_ context.Context, assigned byTopic) (byTopic, error) {
 			for topic, partitions := range assigned {
@@ -132,17 +132,17 @@ func (r *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error) 
 }
 
 // read prints records until the flags, a signal or the reader of the output end it.
-func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write printer) error {
+func (con *consumer) read(c *call, client *kgo.Client, unread *unread, write printer) error {
 	out := bufio.NewWriterSize(c.cmd.OutOrStdout(), 64<<10)
-	left := cmp.Or(r.num, math.MaxUint)
-	for left > 0 && (!r.exit || !unread.empty()) {
-		fetches := r.poll(c, client, unread, int(min(left, 10_000)))
+	left := cmp.Or(con.num, math.MaxUint)
+	for left > 0 && (!con.exit || !unread.empty()) {
+		fetches := con.poll(c, client, unread, int(min(left, 10_000)))
 		switch err := fetches.Err(); {
 		case c.cmd.Context().Err() != nil:
 			return nil
 		case errors.As(err, new(*kgo.ErrDataLoss)), errors.As(err, new(*kgo.ErrGroupSession)): // the client goes on
 			fmt.Fprintln(c.cmd.ErrOrStderr(), EscapeText(err.Error()))
-		case errors.Is(err, context.DeadlineExceeded) && !r.exit && !c.flagSet("timeout"):
+		case errors.Is(err, context.DeadlineExceeded) && !con.exit && !c.flagSet("timeout"):
 		case err != nil:
 			return requestError("waiting for records", err, "")
 		}
@@ -159,7 +159,7 @@ func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write print
 		if err := out.Flush(); err != nil {
 			return output.IgnoreClosedPipe(err)
 		}
-		if r.group != "" && !c.settings.noCommit && len(records) > 0 { // commit even after an interrupt, because the records were printed
+		if con.group != "" && !c.settings.noCommit && len(records) > 0 { // commit even after an interrupt, because the records were printed
 			ctx, cancel := context.WithTimeout(context.Background(), c.timeout)
 			err := client.CommitRecords(ctx, records...)
 			cancel()
@@ -174,7 +174,7 @@ func (r *consumer) read(c *call, client *kgo.Client, unread *unread, write print
 
 // poll waits for records, for --timeout at most. It returns early and without records if -e has come closer
 // to the end by skipping a gap.
-func (r *consumer) poll(c *call, client *kgo.Client, unread *unread, most int) kgo.Fetches {
+func (con *consumer) poll(c *call, client *kgo.Client, unread *unread, most int) kgo.Fetches {
 	since := time.Now()
 	for wait := unread.idleTime; ; wait = min(2*wait, c.timeout) {
 		ctx, cancel := context.WithTimeout(c.cmd.Context(), max(min(wait, c.timeout-c.throttle.waited(since)), time.Millisecond))
@@ -185,7 +185,7 @@ func (r *consumer) poll(c *call, client *kgo.Client, unread *unread, most int) k
 			return fetches
 		}
 		client.AllowRebalance() // a poll blocks rebalances even if it returns no record
-		if r.exit && waited >= min(unread.idleTime, c.timeout) && unread.skipGaps(c) {
+		if con.exit && waited >= min(unread.idleTime, c.timeout) && unread.skipGaps(c) {
 			return nil
 		}
 		if waited >= c.timeout {

@@ -13,13 +13,13 @@ import (
 type printer func(io.Writer, kgo.Record) error
 
 // printer returns a function that writes records: unchanged to a pipe or file, and escaped to a terminal or the shell.
-func (r *consumer) printer(c *call) (printer, error) {
+func (con *consumer) printer(c *call) (printer, error) {
 	if c.json {
 		return printJSON, nil
 	}
-	layout := strings.NewReplacer("%%", "%%", "%s", "%v").Replace(r.format)
-	if r.separator != "" {
-		layout = "%k" + r.separator.layout() + layout
+	layout := strings.NewReplacer("%%", "%%", "%s", "%v").Replace(con.format)
+	if con.separator != "" {
+		layout = "%k" + con.separator.layout() + layout
 	}
 	format, err := kgo.NewRecordFormatter(layout)
 	if err != nil {

@@ -28,33 +28,33 @@ type terminal struct {
 	addrs []string
 }
 
-func (s terminal) run(line, input string) (string, error) {
+func (t terminal) run(line, input string) (string, error) {
 	var out strings.Builder
 	root := &cobra.Command{Use: "brokersim"}
-	root.AddCommand(append(Commands(s.env), ShellCommands()...)...)
+	root.AddCommand(append(Commands(t.env), ShellCommands()...)...)
 	root.SetIn(strings.NewReader(input))
 	root.SetOut(&out)
 	root.SetErr(io.Discard)
 	args := strings.Fields(line)
-	if s.env.Cluster == nil {
-		args = append(args, "-b", strings.Join(s.addrs, ","))
+	if t.env.Cluster == nil {
+		args = append(args, "-b", strings.Join(t.addrs, ","))
 	}
-	err := Execute(s.Context(), root, args)
+	err := Execute(t.Context(), root, args)
 	return out.String(), err
 }
 
-func (s terminal) ok(line string, input ...string) string {
-	s.Helper()
-	out, err := s.run(line, strings.Join(input, ""))
-	require.NoError(s, err, line)
+func (t terminal) ok(line string, input ...string) string {
+	t.Helper()
+	out, err := t.run(line, strings.Join(input, ""))
+	require.NoError(t, err, line)
 	return out
 }
 
-func (s terminal) fails(status int, line, wantText string) {
-	s.Helper()
-	_, err := s.run(line, "")
-	require.ErrorContains(s, err, wantText, line)
-	require.Equal(s, status == 1, errors.As(err, new(Failure)), line)
+func (t terminal) fails(status int, line, wantText string) {
+	t.Helper()
+	_, err := t.run(line, "")
+	require.ErrorContains(t, err, wantText, line)
+	require.Equal(t, status == 1, errors.As(err, new(Failure)), line)
 }
 
 func TestUsageErrors_AreReportedBeforeDialling(t *testing.T) {

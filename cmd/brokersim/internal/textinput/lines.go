@@ -133,4 +133,4 @@ func (r *Reader) read() (line []byte, _ error) {
 // An errorReader returns the same error from every Read.
 type errorReader struct{ err error }
 
-func (f errorReader) Read([]byte) (int, error) { return 0, f.err }
+func (r errorReader) Read([]byte) (int, error) { return 0, r.err }
