@@ -54,10 +54,10 @@ func causeOfLoss(r fate, c circumstances) string {
 		return "the program keeps results in a buffer until it ends, and commits their records earlier. Flush the output before each commit"
 	case r.committed && len(c.outputs.topics) > 0:
 		return "the program committed the record before it had sent the result. Commit only after the write has been acknowledged; " +
-			"an automatic commit also covers records that are still in progress"
+			"a client or a framework that commits by itself does not know what is still in progress"
 	case r.committed:
 		return "the program committed the record before its work on it was done. Commit only after the work; " +
-			"an automatic commit also covers records that are still in progress"
+			"a client or a framework that commits by itself does not know what is still in progress"
 	}
 	return "the program fetched the record and went past it without a result. Its log may show an error that it has ignored"
 }
@@ -99,9 +99,12 @@ func describe(kind string, records []Record, all int, input string, o outputs) s
 	for _, r := range records[1:min(len(records), shown)] {
 		others = append(others, fmt.Sprint(r.Number))
 	}
-	list := strings.Join(others, ", ")
-	if len(records) > shown {
-		list += fmt.Sprintf(" and %d more", len(records)-shown)
+	noun, list := "record", strings.Join(others, ", ")
+	if len(others) > 1 {
+		noun += "s"
 	}
-	return fmt.Sprintf("%s. Of the %d records, that also holds for %s", sentence, all, list)
+	if len(records) > shown {
+		list += fmt.Sprintf(" and %d others", len(records)-shown)
+	}
+	return fmt.Sprintf("%s. That also holds for %s %s, of %d in all", sentence, noun, list, all)
 }

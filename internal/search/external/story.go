@@ -400,7 +400,7 @@ func (s *story) noResults() error {
 		}
 	}
 	remedy := fmt.Sprintf("Check that the program accepts a record such as %.200s (--record and --key change it), "+
-		"and that it writes the token and flushes its output", s.traffic.records[0].Value)
+		"and that it writes the token and flushes its output; --quiet and --stall give it more time", s.traffic.records[0].Value)
 	if len(elsewhere) > 0 {
 		remedy = fmt.Sprintf("Tokens have appeared in %s; if those are results, name the place with --out", strings.Join(elsewhere, " and "))
 	}
