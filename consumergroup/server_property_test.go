@@ -143,7 +143,7 @@ func (r *randomRun) check() error {
 }
 
 func TestConsumerGroup_RandomRuns(t *testing.T) {
-	for seed := range testmain.Amount[uint64](100, 3000) {
+	for seed := range testmain.Seeds(100, 3000) {
 		require.NoError(t, runRandom(t, seed))
 	}
 }

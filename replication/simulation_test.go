@@ -25,7 +25,7 @@ import (
 // prints that run step by step. REPLICATION_SEEDS=10000 makes 10000 runs starting at a random seed, instead of the
 // first 100 seeds or a sample of them.
 func TestSimulation(t *testing.T) {
-	first, n := uint64(1), testmain.Amount[uint64](25, 100)
+	first, n := uint64(1), testmain.Seeds(25, 100)
 	if s := os.Getenv("REPLICATION_SEED"); s != "" {
 		first, n = parseSeed(t, s), 1
 	} else if s := os.Getenv("REPLICATION_SEEDS"); s != "" {

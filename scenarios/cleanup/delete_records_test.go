@@ -229,7 +229,7 @@ func TestDeletedRecordsDoNotComeBack(t *testing.T) {
 // Random faults happen while a client keeps deleting records. The partition
 // never starts below an offset that a broker reported.
 func TestDeleteRecords_UnderRandomFaults(t *testing.T) {
-	for seed := range testmain.Amount[uint64](1, 4) {
+	for seed := range testmain.Seeds(1, 4) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) { deleteUnderRandomFaults(t, seed) })
 		})

@@ -25,7 +25,7 @@ func fillUp(b *brokersim.Broker, n, keep int) (heal func()) {
 }
 
 // seeds returns how many random runs there are on each kind of disk.
-func seeds() uint64 { return testmain.Amount[uint64](6, 18) }
+func seeds() uint64 { return testmain.Seeds(6, 18) }
 
 // A disk becomes full in the middle of whatever its broker writes. The broker stops and says
 // why, another broker leads, and nothing that was acked is lost. While there is no room, the

@@ -14,7 +14,7 @@ import (
 // A leader with a slow disk takes up its role after its followers have begun to fetch, and rejects their fetches until
 // then. They all rejoin the ISR, even if no producer writes.
 func TestFollowersOfASlowLeaderJoinAgain(t *testing.T) {
-	for seed := range testmain.Amount[uint64](4, 20) {
+	for seed := range testmain.Seeds(4, 20) {
 		brokertest.Virtual(t, func(t *testing.T) {
 			c := brokertest.Start(t, brokersim.Seed(seed), brokersim.Topic("orders", 30, 3, "min.insync.replicas=2"))
 			brokers := []*brokersim.Broker{c.Broker(1), c.Broker(2), c.Broker(3)}

@@ -17,7 +17,7 @@ import (
 // Whatever happens to one broker and one coordinator node at a time, in any
 // order, every acknowledged record is there, once, in every replica.
 func TestAckedRecordsSurviveOneFaultAfterAnother(t *testing.T) {
-	for seed := range testmain.Amount[uint64](3, 8) {
+	for seed := range testmain.Seeds(3, 8) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			brokertest.Virtual(t, func(t *testing.T) { runFaultSequence(t, seed) })
 		})

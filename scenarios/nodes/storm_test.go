@@ -21,7 +21,7 @@ import (
 // once, as long as no two replicas lose what they had not synced. Every acked
 // record is there, once. BROKERSIM_STORMS asks for more seeds than the first few.
 func TestStorms(t *testing.T) {
-	seeds := testmain.Amount[uint64](1, 4)
+	seeds := testmain.Seeds(1, 4)
 	if n, err := strconv.ParseUint(os.Getenv("BROKERSIM_STORMS"), 10, 64); err == nil {
 		seeds = n
 	}

@@ -53,7 +53,7 @@ var model = (&porcupine.NondeterministicModel{
 // with the writes. Reads without a sync may be stale, which the checker must detect, but never older than what the same
 // client has already seen.
 func TestWritesAreLinearizable(t *testing.T) {
-	for seed := range testmain.Amount[uint64](1, 20) {
+	for seed := range testmain.Seeds(1, 20) {
 		runScenario(t, func(s *scenario) { s.True(porcupine.CheckOperations(model, s.contend(seed, true)), "seed %d", seed) }, brokersim.SnapshotEvery(64))
 	}
 	noticed := false

@@ -19,6 +19,18 @@ func Amount[T any](sample, whole T) T {
 	return sample
 }
 
+// thinning returns by how much a run reduces its sample. The merge gate sets BROKERSIM_FEWER under the race detector,
+// where a case takes five times as long. The nightly script runs the usual sample there.
+func thinning() uint32 {
+	if os.Getenv("BROKERSIM_FEWER") != "" {
+		return 3
+	}
+	return 1
+}
+
+// Seeds is Amount for the number of seeds of a test, which BROKERSIM_FEWER reduces.
+func Seeds(sample, whole uint64) uint64 { return Amount(max(1, sample/uint64(thinning())), whole) }
+
 // Rand returns a random source for a test that picks its cases. Like the property tests, it takes its seed
 // from RAPID_SEED, which the merge gate sets. Without that variable it logs the fresh seed that it uses.
 func Rand(t *testing.T) *rand.Rand {
@@ -36,7 +48,7 @@ func OneIn(t *testing.T, n uint32) {
 	t.Helper()
 	name := fnv.New32a()
 	name.Write([]byte(t.Name()))
-	if name.Sum32()>>8%n != 0 { // the lowest bits of FNV are badly mixed
+	if name.Sum32()>>8%(n*thinning()) != 0 { // the lowest bits of FNV are badly mixed
 		OnlyFullRun(t)
 	}
 }
