@@ -60,9 +60,9 @@ func injectFault(p *parser) error {
 
 // inject injects a fault, and has it undone after the duration unless that is 0.
 func (p *parser) inject(kind *faults.Kind, args faults.Args, duration time.Duration) error {
-	timed := &timedFault{undoer: p.undoer, node: args.Node}
+	timed := &timedFault{undoer: p.undoer, kind: kind, node: args.Node}
 	if duration > 0 {
-		args.EnsureUp = timed.ensureUp
+		args.EnsureUp = timed.requestStart
 	}
 	effect, err := kind.Inject(args)
 	if effect.Note != "" {

@@ -129,6 +129,8 @@ func TestDuration_ALaterCommandDecidesAboutTheProcess(t *testing.T) {
 		"kill 2; fill-disk 2 for 1s":         brokersim.Killed,
 		"kill 2 for 1s; isolate 2 for 500ms": brokersim.Running,
 		"kill 2 for 1s; pause 1":             brokersim.Running,
+		"kill 2 for 1m; fill-disk 2 for 1s":  brokersim.Killed,
+		"fill-disk 2 for 1s; kill 2 for 1m":  brokersim.Killed,
 	} {
 		brokertest.Virtual(t, func(t *testing.T) {
 			c, do := startShell(t)
@@ -151,6 +153,47 @@ func TestDuration_StartsABrokerThatItsDiskHasEnded(t *testing.T) {
 		require.NoError(t, client.ProduceSync(t.Context(), kgo.StringRecord("a")).FirstErr())
 		require.Equal(t, brokersim.Failed, follower.Process())
 		do("wait full-isr")
+	})
+}
+
+func TestDuration_OverlappingFaultsLeaveTheBrokerRunning(t *testing.T) {
+	for _, lines := range []string{
+		"fail-disk 2 for 5s; write; fail-disk 2 for 10s",
+		"fail-disk 2 for 10s; kill 2 for 1s",
+		"kill 2 for 1s; fail-disk 2 for 10s",
+		"fail-disk 2 for 10s; pause 2 for 1ms; write",
+		"fill-disk 2 for 5s; fail-disk 2 for 5s; write",
+	} {
+		brokertest.Virtual(t, func(t *testing.T) {
+			c, do := startShell(t)
+			client := clustertest.Client(t, c, kgo.DefaultProduceTopic("orders"))
+			for line := range strings.SplitSeq(lines, "; ") {
+				if line != "write" {
+					do(line)
+					continue
+				}
+				require.NoError(t, client.ProduceSync(t.Context(), kgo.StringRecord("a")).FirstErr(), lines)
+				require.Equal(t, brokersim.Failed, c.Broker(2).Process(), lines)
+			}
+			time.Sleep(11 * time.Second)
+			require.Equal(t, brokersim.Running, c.Broker(2).Process(), lines)
+		})
+	}
+}
+
+func TestDuration_WarnsOnceIfTheNodeStaysDown(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c, _ := startShell(t)
+		warnings := make(chan error, 3)
+		s := New(c.Cluster, Options{Warn: func(err error) { warnings <- err }})
+		defer s.Close()
+		for _, line := range []string{"kill 2 for 1s", "fail-disk 2", "isolate 2 for 2s"} {
+			_, err := s.Execute(t.Context(), Request{Line: line}, Streams{Out: io.Discard})
+			require.NoError(t, err, line)
+		}
+		time.Sleep(3 * time.Second)
+		require.Len(t, warnings, 1)
+		require.ErrorContains(t, <-warnings, "broker-2 stays down")
 	})
 }
 
