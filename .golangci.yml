@@ -36,6 +36,10 @@ linters:
       # What is being given up has nothing left to say.
       - linters: [errcheck]
         text: Error return value of `.*(Close|Cancel|Set(Read|Write)?Deadline|SetLinger|setReadDeadline|setWriteDeadline)` is not checked
+      # The engine's packages have a comma after their name, and internal/dev/repotest checks that form.
+      - linters: [revive]
+        text: package comment should be of the form
+        source: '^// Package \w+, which tests need not import,'
       - path: _test\.go
         linters: [errcheck, errorlint]
 formatters:

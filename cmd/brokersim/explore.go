@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -31,6 +32,7 @@ Exit status: 0 if the program has passed, 1 for a finding, 2 if the setup is wro
 func exploreCommand() *cobra.Command {
 	o := external.Defaults()
 	var record, samples, tokenField string
+	var inputs []string
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "explore --in TOPIC [--out PLACE] [FLAGS] -- PROGRAM [ARGUMENTS]",
@@ -42,8 +44,10 @@ func exploreCommand() *cobra.Command {
 		DisableFlagsInUseLine: true,
 		Args:                  cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			o.Command = args
+			o.Command, o.Input = args, strings.Join(inputs, ",")
 			switch {
+			case strings.Contains(o.Input, ","):
+				err = errors.New("a search feeds one topic; give one --in, and create the others with --topic")
 			case cmd.ArgsLenAtDash() > 0:
 				err = fmt.Errorf(`%.80q belongs to no flag; put quotes around a value with spaces, and the program after "--"`, args[0])
 			case samples != "" && cmd.Flags().Changed("record"):
@@ -77,7 +81,7 @@ func exploreCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
-	f.StringVar(&o.Input, "in", "", "the `TOPIC` that the program reads")
+	f.StringArrayVar(&inputs, "in", nil, "the `TOPIC` that the program reads")
 	f.StringArrayVar(&o.Outputs, "out", nil, "a `PLACE` with results: stdout, stderr, file:NAME or topic:NAME; may be repeated (default stdout)")
 	f.StringVar(&o.Check, "check", "", "a shell `COMMAND` that prints the results, such as a query")
 	f.StringVar(&o.Expect, "expect", o.Expect, "the `GUARANTEE` for each record: at-least-once, once or in-order")

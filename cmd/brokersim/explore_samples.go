@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/textinput"
@@ -41,7 +43,11 @@ func readSamples(path, tokenField, key string) (templates []string, err error) {
 			templates, places = append(templates, string(line)), append(places, fmt.Sprint("line ", lines.Number()))
 		}
 	}
-	if values := jsonValues(templates); values != nil {
+	values, wrongLine, err := jsonValues(templates)
+	if err != nil {
+		return nil, fmt.Errorf("%s, %s: %w", path, places[wrongLine], err)
+	}
+	if values != nil {
 		templates, places = values, nil
 		for i := range values {
 			places = append(places, fmt.Sprint("sample ", i+1))
@@ -58,15 +64,30 @@ func readSamples(path, tokenField, key string) (templates []string, err error) {
 	return templates, nil
 }
 
-// jsonValues returns the objects in the lines, if the lines are one JSON array, or JSON objects that span several lines.
-func jsonValues(lines []string) (values []string) {
+// The numbers that stand for the placeholders while a template is read as JSON, where they may lack quotes.
+var (
+	toNumbers   = strings.NewReplacer("{token}", "7310000000000000001", "{number}", "7310000000000000002", "{key}", "7310000000000000003")
+	fromNumbers = strings.NewReplacer("7310000000000000001", "{token}", "7310000000000000002", "{number}", "7310000000000000003", "{key}")
+)
+
+// jsonValues returns the values in the lines, if the lines are one JSON array, or JSON objects that span several lines.
+// If they only begin like that, it returns an error and the index of the wrong line.
+func jsonValues(lines []string) (values []string, wrongLine int, err error) {
+	text := toNumbers.Replace(strings.Join(lines, "\n"))
 	var all []json.RawMessage
-	for d := json.NewDecoder(strings.NewReader(strings.Join(lines, "\n"))); ; {
+	for d := json.NewDecoder(strings.NewReader(text)); ; {
 		var value json.RawMessage
 		if err := d.Decode(&value); errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
-			return nil
+			if first := strings.TrimSpace(lines[0]); first != "{" && first != "[" && !strings.HasPrefix(first, `[{"`) {
+				return nil, 0, nil
+			}
+			end := len(text)
+			if syntax, ok := errors.AsType[*json.SyntaxError](err); ok {
+				end = min(end, int(syntax.Offset))
+			}
+			return nil, strings.Count(text[:end], "\n"), fmt.Errorf("this is not valid JSON: %w", err)
 		}
 		all = append(all, value)
 	}
@@ -74,43 +95,54 @@ func jsonValues(lines []string) (values []string) {
 	if len(all) == 1 && json.Unmarshal(all[0], &elements) == nil {
 		all = elements
 	} else if len(all) >= len(lines) {
-		return nil
+		return nil, 0, nil
 	}
 	values = []string{}
 	for _, value := range all {
 		var compact bytes.Buffer
 		_ = json.Compact(&compact, value) // the decoder has accepted it
-		values = append(values, compact.String())
+		values = append(values, fromNumbers.Replace(compact.String()))
 	}
-	return values
+	return values, 0, nil
 }
+
+const tokenPlaceholder = "{token}"
 
 // withToken returns the template of a record. If tokenField is not "", that field of the JSON object gets the token.
 func withToken(sample, tokenField, key string) (string, error) {
-	const placeholder = "{token}"
 	switch {
 	case len(sample) > maxSampleBytes:
 		return "", fmt.Errorf("a record can have at most %d KiB", maxSampleBytes>>10)
-	case tokenField == "" && !strings.Contains(sample+key, placeholder):
-		return "", fmt.Errorf("the record has no token by which the search could find its result; put %s into it, or name a JSON field with --token-field", placeholder)
+	case tokenField == "" && !strings.Contains(sample+key, tokenPlaceholder):
+		return "", errors.New("the record has no token by which the search could find its result; put {token} into it, or name a JSON field with --token-field")
 	case tokenField == "":
 		return sample, nil
 	}
+	object, err := setToken([]byte(toNumbers.Replace(sample)), tokenField)
+	return fromNumbers.Replace(string(object)), err
+}
+
+// setToken puts the token into a field of a JSON object. A path such as "order.id" names a field of a nested object.
+func setToken(object []byte, path string) (_ []byte, err error) {
 	var fields map[string]json.RawMessage
-	if json.Unmarshal([]byte(sample), &fields) != nil || fields == nil {
-		return "", fmt.Errorf("--token-field needs a JSON object; for another record, leave it out and put %s into the record", placeholder)
+	if json.Unmarshal(object, &fields) != nil || fields == nil {
+		return nil, errors.New("--token-field needs a JSON object; for another record, leave it out and put {token} into the record")
 	}
-	var number float64
-	isNumber := json.Unmarshal(fields[tokenField], &number) == nil && string(fields[tokenField]) != "null"
-	fields[tokenField] = json.RawMessage(`"` + placeholder + `"`)
-	var text strings.Builder
+	switch name, rest, _ := strings.Cut(path, "."); {
+	case fields[path] != nil && strings.ContainsRune("-0123456789", rune(fields[path][0])): // a token has only digits, so a number can stay one
+		fields[path] = json.RawMessage(toNumbers.Replace(tokenPlaceholder))
+	case fields[path] != nil:
+		fields[path] = json.RawMessage(`"` + tokenPlaceholder + `"`)
+	case fields[name] != nil:
+		if fields[name], err = setToken(fields[name], rest); err != nil {
+			return nil, err
+		}
+	default:
+		return nil, fmt.Errorf("the record has no field %.80q for --token-field; its fields are: %.200s", name, strings.Join(slices.Sorted(maps.Keys(fields)), ", "))
+	}
+	var text bytes.Buffer
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
-	if err := encoder.Encode(fields); err != nil {
-		return "", err
-	}
-	if isNumber { // a token has only digits, so the field can keep its type
-		return strings.TrimSpace(strings.ReplaceAll(text.String(), `"`+placeholder+`"`, placeholder)), nil
-	}
-	return strings.TrimSpace(text.String()), nil
+	err = encoder.Encode(fields)
+	return bytes.TrimSpace(text.Bytes()), err
 }

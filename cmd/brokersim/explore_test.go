@@ -29,6 +29,13 @@ func TestReadSamples_ReadsFilesAsPeopleSaveThem(t *testing.T) {
 		require.NoError(t, err, content)
 		require.Equal(t, []string{`{"id":{token},"item":"<tea>"}`, `{"id":"{token}"}`}, samples, content)
 	}
+	for content, field := range map[string]string{
+		`[{"order": {"id": {token}}}]`: "", "{\n\"order\": {\"id\": {token}}\n}": "", `{"order": {"id": -3}}`: "order.id",
+	} {
+		samples, err := samplesIn(t, content, field)
+		require.NoError(t, err, content)
+		require.Equal(t, []string{`{"order":{"id":{token}}}`}, samples, content)
+	}
 	samples, err := samplesIn(t, "{token},tea\n{\"id\": {token}}", "")
 	require.NoError(t, err)
 	require.Equal(t, []string{"{token},tea", `{"id": {token}}`}, samples)
@@ -37,8 +44,10 @@ func TestReadSamples_ReadsFilesAsPeopleSaveThem(t *testing.T) {
 func TestReadSamples_NamesTheLineAndTheRemedy(t *testing.T) {
 	for _, c := range [][3]string{
 		{"{token}\n\ntea", "", "line 3: the record has no token"},
-		{"{}\ntea", "id", "line 2: --token-field needs a JSON object"},
-		{"[{}, 3]", "id", "sample 2: --token-field needs a JSON object"},
+		{"{\"order\": 1, \"at\": 2}", "id", `line 1: the record has no field "id" for --token-field; its fields are: at, order`},
+		{"[\n{\"id\": 1},\n\n]", "id", "line 4: this is not valid JSON"},
+		{"{\"id\": 1}\ntea", "id", "line 2: --token-field needs a JSON object"},
+		{`[{"id": 1}, 3]`, "id", "sample 2: --token-field needs a JSON object"},
 		{"[]", "id", "has no samples"},
 		{"", "", "has no samples"},
 		{strings.Repeat("x", maxSampleBytes+1), "", "line 1: a record can have at most 512 KiB"},

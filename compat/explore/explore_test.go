@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -56,7 +57,10 @@ type search struct {
 
 // newSearch prepares the command. An argument "program" stands for this binary's program.
 func newSearch(t *testing.T, args ...string) *search {
-	all := []string{"explore", "--in", "orders", "--artifacts", t.TempDir()}
+	all := []string{"explore", "--artifacts", t.TempDir()}
+	if !slices.Contains(args, "--in") {
+		all = append(all, "--in", "orders")
+	}
 	for _, arg := range args {
 		if arg == "program" {
 			all = append(all, "--", self)
@@ -144,6 +148,18 @@ func TestSearch_ShrinksConfirmsAndExplainsAFailure(t *testing.T) {
 func TestSearch_StartsAsAServiceThatHasRunBefore(t *testing.T) {
 	t.Parallel()
 	newSearch(t, "--runs", "1", "--replay", "when app sends OffsetCommit #1: crash app for 2s", "program", "-bug", "latest").report(t, "passed")
+}
+
+func TestSearch_DoesNotAccuseAProgramThatRemembersAnEarlierRun(t *testing.T) {
+	t.Parallel()
+	s := newSearch(t, "--parallel", "1", "--runs", "1", "--quiet", "500ms", "program", "-offsets", t.TempDir())
+	require.Contains(t, s.report(t, "error").Summary, "Reset that state with --setup")
+}
+
+func TestSearch_WarnsOfAnUncheckedTopic(t *testing.T) {
+	t.Parallel()
+	s := newSearch(t, "--runs", "1", "--topic", "invoices", "program", "-topic", "invoices", "-log")
+	require.Contains(t, strings.Join(s.report(t, "passed").Warnings, "\n"), "also writes tokens to topic:invoices")
 }
 
 func TestSearch_PassesAProgramThatNeverCommits(t *testing.T) {

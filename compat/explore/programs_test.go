@@ -28,6 +28,8 @@ func program(args []string) {
 	config := flags.String("config", "", "a file with the brokers and an address to listen on")
 	pids := flags.String("pids", "", "start children, and append the ids of all processes to this file")
 	flood := flags.Bool("flood", false, "")
+	logs := flags.Bool("log", false, "print each order")
+	offsets := flags.String("offsets", "", "a directory in which the program remembers the offsets that it has processed")
 	_ = flags.Parse(args)
 
 	brokers := os.Getenv("KAFKA_BOOTSTRAP_SERVERS")
@@ -87,7 +89,13 @@ func program(args []string) {
 	var held *kgo.Record
 	for {
 		for _, order := range client.PollFetches(ctx).Records() {
+			if *logs {
+				fmt.Printf("got %s\n", order.Value)
+			}
 			switch {
+			case *offsets != "" && os.Mkdir(fmt.Sprintf("%s/%d-%d", *offsets, order.Partition, order.Offset), 0o777) != nil:
+				commit(order)
+				continue
 			case *bug == "commit-first":
 				commit(order)
 			case *bug == "hangs" && restarted:

@@ -2,14 +2,16 @@ package external
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
 // circumstances has the facts about a whole run that help to explain a finding.
 type circumstances struct {
 	outputs      outputs
-	transactions bool // the program uses them
-	faults       bool // the run had any
+	transactions bool     // the program uses them
+	faults       bool     // the run had any
+	usualTopics  []string // see profile.unchecked
 	// lateResults is true if results appeared only at the program's end in the run without faults.
 	lateResults bool
 }
@@ -19,7 +21,7 @@ type circumstances struct {
 func explain(kind string, r fate, c circumstances) (exactKind, cause string) {
 	switch {
 	case kind == lost && r.writes == 0 && (r.skipped || r.deliveries == 0):
-		return skipped, "the program began to read behind the record, although it had committed no offset that covers it. " +
+		return skipped, "the program began to read after the record, although it had committed no offset that covers it. " +
 			"It probably starts at the latest offset: give it a fixed group.id, and set auto.offset.reset (for a share group, share.auto.offset.reset) to earliest"
 	case kind == lost:
 		return lost, causeOfLoss(r, c)
@@ -34,6 +36,9 @@ func explain(kind string, r fate, c circumstances) (exactKind, cause string) {
 
 func causeOfLoss(r fate, c circumstances) string {
 	switch {
+	case r.otherTopic != "" && !slices.Contains(c.usualTopics, "topic:"+r.otherTopic):
+		return fmt.Sprintf("the program wrote the record to %s, which it did not do without a fault. "+
+			"If that is a dead-letter topic, whose records count as results, add --out topic:%[1]s", r.otherTopic)
 	case r.writes > 0 && r.acks == 0:
 		return "the program writes with acks=0, so it does not learn that no broker has stored a result. Set acks=all"
 	case r.write == acknowledged && r.acks == 1:
@@ -52,6 +57,8 @@ func causeOfLoss(r fate, c circumstances) string {
 		return "the program drops the record even without a fault. If it filters records, feed only those that it keeps; if it has further outputs, add them with --out"
 	case c.lateResults:
 		return "the program keeps results in a buffer until it ends, and commits their records earlier. Flush the output before each commit"
+	case r.passedOver:
+		return "the program fetched the record, and began to read after it when it started again. It stores its position before the result is safe"
 	case r.committed && len(c.outputs.topics) > 0:
 		return "the program committed the record before it had sent the result. Commit only after the write has been acknowledged; " +
 			"a client or a framework that commits by itself does not know what is still in progress"

@@ -63,7 +63,12 @@ func TestLimits_Decide(t *testing.T) {
 		"a record that is retried holds back the commit": {
 			position{fetched: true, hasLast: true, commits: true, consuming: true, settled: true, idle: 50 * s}, AtLeastOnce, goOn,
 		},
-		"a prefetch is no work": {position{fetched: true, consuming: true, settled: true, idle: 60 * s}, AtLeastOnce, reportStall},
+		"a program that commits in batches": {
+			position{fetched: true, hasLast: true, commits: true, abandoned: true, consuming: true, settled: true, idle: 12 * s}, AtLeastOnce, checkResults,
+		},
+		"a prefetch is no work":     {position{fetched: true, consuming: true, settled: true, idle: 60 * s}, AtLeastOnce, flushOrStall},
+		"a batch waits for the end": {position{fetched: true, batches: true, consuming: true, settled: true, idle: 12 * s}, AtLeastOnce, flushOrStall},
+		"nothing is fetched":        {position{consuming: true, settled: true, idle: 60 * s}, AtLeastOnce, reportStall},
 	} {
 		require.Equal(t, c.want, l.decide(c.position, c.expect), name)
 	}

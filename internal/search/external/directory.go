@@ -1,6 +1,7 @@
 package external
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -10,25 +11,31 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 )
 
 // The limits of an instance's directory.
 const (
 	maxEntries       = 10_000   // in the current directory
+	maxCopiedEntries = 1000     // a subdirectory that would exceed this is linked
 	maxCopiedFile    = 1 << 20  // a larger file is linked
-	maxCopiedBytes   = 16 << 20 // further files are linked
+	maxCopiedBytes   = 16 << 20 // further files and subdirectories are linked
 	maxTemplateBytes = 1 << 20
 )
 
 // A layout says what each instance finds in its directory, and how the program is started there.
 //
 // The directory mirrors the current one, so that relative paths in the command line work. Files that the program creates
-// stay in the mirror. Small files are copies, so that a run changes neither the user's database nor another run's.
+// stay in the mirror. Small files and subdirectories are copies, so that a run changes neither the user's database nor another run's.
 type layout struct {
 	args      []string
+	dirs      []string          // parents first
 	links     map[string]string // the target of each name
 	files     map[string]file
 	templates map[string]file
+
+	linkedDirs  []string
+	copiedBytes int64
 }
 
 type file struct {
@@ -48,7 +55,7 @@ func newLayout(o *Options, results []string) (*layout, error) {
 			return nil, fmt.Errorf("--template: %w", err)
 		}
 	}
-	if err := l.mirror(here, results); err != nil {
+	if err := l.mirror(here, ".", results); err != nil {
 		return nil, err
 	}
 	for i, arg := range l.args {
@@ -103,46 +110,83 @@ func readFile(path string, limit int64) (file, error) {
 	return file{content, info.Mode().Perm()}, err
 }
 
-func (l *layout) mirror(here string, results []string) error {
-	entries, err := os.ReadDir(here)
+// mirror adds the entries of a directory, whose path is relative to the current one.
+func (l *layout) mirror(here, dir string, results []string) error {
+	entries, err := os.ReadDir(filepath.Join(here, dir))
 	if err != nil {
 		return fmt.Errorf("cannot read the current directory, whose files the program gets: %w", err)
 	}
 	if len(entries) > maxEntries {
-		return fmt.Errorf("the current directory has more than %d entries, and each run mirrors them; start the search in the program's own directory", maxEntries)
+		return fmt.Errorf("%s has more than %d entries, and each run mirrors them; start the search in the program's own directory", filepath.Join(here, dir), maxEntries)
 	}
-	copied := 0
 	for _, entry := range entries {
-		name, path := entry.Name(), filepath.Join(here, entry.Name())
+		name := filepath.Join(dir, entry.Name())
+		path := filepath.Join(here, name)
+		holdsResult := slices.ContainsFunc(results, func(result string) bool { return strings.HasPrefix(result, name+string(filepath.Separator)) })
 		if _, isTemplate := l.templates[name]; isTemplate || slices.Contains(results, name) {
 			continue
 		}
-		l.links[name] = path
-		// An executable is linked, because a file that this process has just written may be busy when a child starts it.
-		if entry.Type().IsRegular() && copied < maxCopiedBytes {
-			if f, err := readFile(path, maxCopiedFile); err == nil && f.mode&0o111 == 0 {
-				delete(l.links, name)
-				l.files[name], copied = f, copied+len(f.content)
+		if entry.IsDir() && (holdsResult || l.fits(path)) {
+			l.dirs = append(l.dirs, name)
+			if err := l.mirror(here, name, results); err != nil {
+				return err
 			}
+			continue
+		}
+		if entry.Type().IsRegular() && l.copiedBytes < maxCopiedBytes {
+			if f, err := readFile(path, maxCopiedFile); err == nil {
+				l.files[name], l.copiedBytes = f, l.copiedBytes+int64(len(f.content))
+				continue
+			}
+		}
+		if l.links[name] = path; entry.IsDir() {
+			l.linkedDirs = append(l.linkedDirs, name)
 		}
 	}
 	return nil
 }
 
+// fits reports whether a directory can be read, and is small enough to be copied with everything in it.
+func (l *layout) fits(dir string) bool {
+	entries, size := len(l.dirs)+len(l.files)+len(l.links), l.copiedBytes
+	return filepath.Base(dir) != ".git" && filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
+		if err != nil {
+			return err
+		}
+		if info, err := entry.Info(); err == nil && info.Size() <= maxCopiedFile {
+			size += info.Size()
+		}
+		if entries++; entries > maxCopiedEntries || size > maxCopiedBytes {
+			return errors.New("the directory is too large")
+		}
+		return nil
+	}) == nil
+}
+
 // create makes the directory of an instance. fill replaces the placeholders in the templates.
 func (l *layout) create(dir string, fill *strings.Replacer) error {
 	errs := []error{os.Mkdir(dir, 0o700)}
+	for _, name := range l.dirs {
+		errs = append(errs, os.Mkdir(filepath.Join(dir, name), 0o700))
+	}
 	for name, target := range l.links {
 		errs = append(errs, os.Symlink(target, filepath.Join(dir, name)))
 	}
 	for name, f := range l.files {
-		errs = append(errs, os.WriteFile(filepath.Join(dir, name), f.content, f.mode))
+		errs = append(errs, f.write(filepath.Join(dir, name)))
 	}
 	for name, f := range l.templates {
-		errs = append(errs, os.WriteFile(filepath.Join(dir, name), []byte(fill.Replace(string(f.content))), f.mode))
+		errs = append(errs, file{[]byte(fill.Replace(string(f.content))), f.mode}.write(filepath.Join(dir, name)))
 	}
-	if i := slices.IndexFunc(errs, func(err error) bool { return err != nil }); i >= 0 {
-		return fmt.Errorf("cannot make the program's directory: %w", errs[i])
+	if err := cmp.Or(errs...); err != nil {
+		return fmt.Errorf("cannot make the program's directory: %w", err)
 	}
 	return nil
+}
+
+func (f file) write(path string) error {
+	// A child that is being started would hold the open file for a moment, during which nothing can execute it.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
+	return os.WriteFile(path, f.content, f.mode)
 }

@@ -41,6 +41,8 @@ type position struct {
 	fetched   bool // running processes fetch at the end of every partition
 	consuming bool // a running process has fetched, so it is not starting
 	commits   bool // the program commits offsets at all
+	abandoned bool // the program has committed a record that has no result, or believes that the result is stored
+	batches   bool // it kept its last results until its end in the run without faults
 	settled   bool // the search has read the output topics to their ends, and the program is not writing a result
 }
 
@@ -49,6 +51,7 @@ type decision int
 const (
 	goOn decision = iota
 	checkResults
+	flushOrStall // it is a stall unless the program writes the missing results after SIGTERM
 	reportStall
 )
 
@@ -56,7 +59,7 @@ const (
 // its results are complete by the time of its commit.
 func (l limits) decide(p position, expect string) decision {
 	const longer = 4
-	passed := p.committed || p.fetched && p.hasLast && !p.commits
+	passed := p.committed || p.fetched && p.hasLast && (!p.commits || p.abandoned)
 	switch {
 	case p.complete && expect != Once:
 		return checkResults
@@ -66,10 +69,14 @@ func (l limits) decide(p position, expect string) decision {
 		return checkResults
 	case passed && p.consuming && p.settled && p.idle >= longer*l.quiet:
 		return checkResults
+	case p.batches && p.fetched && p.consuming && p.settled && p.idle >= longer*l.quiet:
+		return flushOrStall
 	case p.idle < l.stall:
 		return goOn
 	case p.complete || passed && p.settled:
 		return checkResults
+	case p.fetched:
+		return flushOrStall
 	}
 	return reportStall
 }

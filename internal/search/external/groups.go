@@ -2,6 +2,7 @@ package external
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -12,9 +13,11 @@ import (
 	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
-// This file makes a run look like a service that has run before: its groups have a position at the start of the input.
+// This file makes a run look like a service that has run before: its groups have a position at the start of each topic.
 // Otherwise every program that starts at the latest offset would skip records after an early crash, and that one finding
 // would hide all others.
+//
+// Only the groups of the first run count as old. A program that invents a group at each start has no position.
 
 // A group is a group that the program uses.
 type group struct {
@@ -22,58 +25,72 @@ type group struct {
 	share bool
 }
 
-// groupOf returns the group that a request joins or asks for, if there is one.
-func groupOf(request kmsg.Request) (g group, ok bool) {
-	switch q := request.(type) {
-	case *kmsg.JoinGroupRequest:
-		return group{id: q.Group}, q.ProtocolType == "consumer" && q.Group != ""
-	case *kmsg.ConsumerGroupHeartbeatRequest:
-		g.id = q.Group
-	case *kmsg.ShareGroupHeartbeatRequest:
-		g = group{q.GroupID, true}
-	case *kmsg.OffsetFetchRequest:
-		if g.id = q.Group; len(q.Groups) > 0 {
-			g.id = q.Groups[0].Group
-		}
-	}
-	return g, g.id != ""
-}
-
-// learnGroup positions a group when the run without faults first sees it, before the program's request is passed on.
-func (r *run) learnGroup(ctx context.Context, g group) {
+// hasRunBefore reports whether a group has a position. The first run learns the groups here.
+func (r *run) hasRunBefore(g group) (old, learned bool) {
 	r.learning.Lock()
 	defer r.learning.Unlock()
-	if r.groups[g] || len(r.groups) == maxNames {
-		return
+	if learned = r.profile == nil && !r.search.FirstDeployment && !r.groups[g] && len(r.groups) < maxNames; learned {
+		r.groups[g] = true
 	}
-	r.groups[g] = true
-	if err := r.positionGroup(ctx, g); err != nil && ctx.Err() == nil {
-		r.abort(err)
+	return r.groups[g], learned
+}
+
+// fillOffsets gives offset 0 to each partition for which an old group has committed nothing. A real commit could not cover
+// the topics that the program creates itself.
+func (r *run) fillOffsets(q *kmsg.OffsetFetchRequest, response *kmsg.OffsetFetchResponse) {
+	fill := func(id string, errorCode int16, offset *int64) {
+		if old, _ := r.hasRunBefore(group{id: id}); old && errorCode == 0 && *offset < 0 {
+			*offset = 0
+		}
+	}
+	for _, topic := range response.Topics {
+		for i, p := range topic.Partitions {
+			fill(q.Group, p.ErrorCode, &topic.Partitions[i].Offset)
+		}
+	}
+	for _, g := range response.Groups {
+		for _, topic := range g.Topics {
+			for i, p := range topic.Partitions {
+				fill(g.Group, p.ErrorCode, &topic.Partitions[i].Offset)
+			}
+		}
 	}
 }
 
-// positionGroup lets a group start at the first record of the input.
-func (r *run) positionGroup(ctx context.Context, g group) (err error) {
-	for deadline := time.Now().Add(shortStall); ; {
-		if g.share {
-			err = r.startShareGroupEarliest(ctx, g.id)
-		} else {
-			var offsets kadm.Offsets
-			for p := range int32(r.search.Partitions) {
-				offsets.AddOffset(r.search.Input, p, 0, -1)
-			}
-			err = kadm.NewClient(r.client).CommitAllOffsets(ctx, g.id, offsets)
+// learnShareGroup lets a share group start at the earliest offset, before the request with which it first joins is passed on.
+func (r *run) learnShareGroup(ctx context.Context, id string) {
+	if _, learned := r.hasRunBefore(group{id, true}); learned {
+		if err := r.startEarliest(ctx, id); err != nil && ctx.Err() == nil {
+			r.abort(fmt.Errorf("cannot let the share group %.200q start at the earliest offset; --first-deployment leaves that out: %w", id, err))
 		}
-		if err == nil {
-			return nil
+	}
+}
+
+// prepareGroups waits until the cluster has a group coordinator, as one in production does, and positions the old share groups.
+func (r *run) prepareGroups(ctx context.Context) error {
+	for deadline := time.Now().Add(shortStall); ; {
+		_, err := kadm.NewClient(r.client).FetchOffsets(ctx, "explore")
+		if err == nil || errors.Is(err, kerr.GroupIDNotFound) {
+			break
 		}
 		if time.Now().After(deadline) || clock.Sleep(ctx, tick) != nil {
-			return fmt.Errorf("cannot give the group %.200q a position, as if the program had run before; --first-deployment leaves that out: %w", g.id, err)
+			return fmt.Errorf("the cluster has no group coordinator; check --config: %w", err)
 		}
 	}
+	if r.profile == nil {
+		return nil
+	}
+	for _, g := range r.profile.groups {
+		if r.groups[g] = true; g.share {
+			if err := r.startEarliest(ctx, g.id); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
-func (r *run) startShareGroupEarliest(ctx context.Context, id string) error {
+func (r *run) startEarliest(ctx context.Context, id string) error {
 	q := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	q.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: id,

@@ -30,7 +30,8 @@ type relay struct {
 	goroutines sync.WaitGroup
 }
 
-// A watcher is called before a request is passed on. If it returns a function, that is called with the response.
+// A watcher is called before a request is passed on. If it returns a function, that is called with the response,
+// and may change the offsets in that of an OffsetFetch.
 type watcher func(request kmsg.Request, size int) func(kmsg.Response)
 
 // The limits of a relay.
@@ -209,7 +210,7 @@ func (f *responseFilter) filter(frame []byte) []byte {
 	if a.watch != nil {
 		a.watch(a.response)
 	}
-	if redirect(a.response, f.ports) {
+	if redirect(a.response, f.ports) || a.response.Key() == kmsg.OffsetFetch.Int16() {
 		return wire.AppendResponse(nil, a.correlationID, a.response)
 	}
 	return frame

@@ -130,6 +130,30 @@ func TestTraffic_NamesTheCauseOfALoss(t *testing.T) {
 	}
 }
 
+func TestTraffic_TellsTheLatestOffsetFromAStoredPosition(t *testing.T) {
+	for asksForLatest, want := range map[bool]string{true: "starts at the latest offset", false: "stores its position before"} {
+		traffic, c := newTraffic(), newClient()
+		traffic.records[0].deliveries = 1
+		if asksForLatest {
+			request := &kmsg.ListOffsetsRequest{Topics: []kmsg.ListOffsetsRequestTopic{{Topic: "orders", Partitions: []kmsg.ListOffsetsRequestTopicPartition{{Timestamp: -1}}}}}
+			traffic.request(c, request, time.Now())(&kmsg.ListOffsetsResponse{Topics: []kmsg.ListOffsetsResponseTopic{{
+				Topic: "orders", Partitions: []kmsg.ListOffsetsResponseTopicPartition{{Offset: 2}},
+			}}})
+		}
+		traffic.request(c, &kmsg.FetchRequest{Topics: []kmsg.FetchRequestTopic{{Topic: "orders", Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: 2}}}}}, time.Now())
+		_, cause := explain(lost, *traffic.records[0], circumstances{faults: true})
+		require.Contains(t, cause, want)
+	}
+}
+
+func TestExplain_NamesADeadLetterTopic(t *testing.T) {
+	record := fate{deliveries: 1, writes: 1, acks: -1, committed: true, otherTopic: "failed"}
+	_, cause := explain(lost, record, circumstances{faults: true})
+	require.Contains(t, cause, "add --out topic:failed")
+	_, cause = explain(lost, record, circumstances{faults: true, usualTopics: []string{"topic:failed"}})
+	require.Contains(t, cause, "before a broker had acknowledged")
+}
+
 func TestPool_ReturnsWhatItHasInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pool{size: 2, spacing: time.Millisecond, play: func(ctx context.Context, s explore.Schedule) result {

@@ -54,7 +54,7 @@ type run struct {
 	ending   atomic.Bool // no further process starts
 
 	learning sync.Mutex
-	groups   map[group]bool // those that the first run has seen
+	groups   map[group]bool // those that have run before
 }
 
 // A profile is what the run without faults has shown of the program.
@@ -65,6 +65,7 @@ type profile struct {
 	feedTime    time.Duration // from the first record to the end of the survey
 	longestWait time.Duration // for a result
 	lateResults bool          // some appeared only when the program ended
+	unchecked   []string      // the topics to which it writes tokens, and which are no outputs
 	comparable  bool          // the order of some results could be checked
 	cost        cost          // of the program
 }
@@ -163,12 +164,8 @@ func (r *run) setUp(ctx context.Context, seed uint64) (err error) {
 	if err := r.checkRelay.listen(r.cluster.Addrs()); err != nil {
 		return err
 	}
-	if r.profile != nil {
-		for _, g := range r.profile.groups {
-			if err := r.positionGroup(ctx, g); err != nil {
-				return err
-			}
-		}
+	if err := r.prepareGroups(ctx); err != nil {
+		return err
 	}
 	for i, name := range s.instanceNames() {
 		in := &instance{run: r, name: name, turn: make(chan struct{}, 1)}
@@ -231,8 +228,8 @@ func (c filteredConn) Read(b []byte) (int, error) { return c.reader.Read(b) }
 
 // watch is the watcher of a process's connections.
 func (r *run) watch(ctx context.Context, c *client, request kmsg.Request, size int) func(kmsg.Response) {
-	if g, ok := groupOf(request); ok && r.profile == nil && !r.search.FirstDeployment {
-		r.learnGroup(ctx, g)
+	if q, ok := request.(*kmsg.ShareGroupHeartbeatRequest); ok {
+		r.learnShareGroup(ctx, q.GroupID)
 	}
 	t := &r.traffic
 	t.mu.Lock()
@@ -250,6 +247,9 @@ func (r *run) watch(ctx context.Context, c *client, request kmsg.Request, size i
 		return nil
 	}
 	return func(response kmsg.Response) {
+		if q, ok := request.(*kmsg.OffsetFetchRequest); ok {
+			r.fillOffsets(q, response.(*kmsg.OffsetFetchResponse))
+		}
 		t.mu.Lock()
 		defer t.mu.Unlock()
 		noteResponse(response)

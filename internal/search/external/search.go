@@ -3,7 +3,6 @@ package external
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"runtime"
 	"slices"
@@ -98,6 +97,10 @@ func (s *search) run(ctx context.Context) error {
 		s.report.Finding = s.keep(s.baseline, true) // without a fault, no timeout matters
 		return nil
 	}
+	if unchecked := s.baseline.profile.unchecked; len(unchecked) > 0 && len(s.Outputs) == 0 && s.Check == "" {
+		s.warnf("only stdout is checked, but the program also writes tokens to %s; if those are its results, name the place with --out", strings.Join(unchecked, " and "))
+		s.sayf("%s", s.report.Warnings[0])
+	}
 	queue := s.schedules()
 	s.sayf("%d runs with faults, %d side by side", len(queue), min(s.pool.size, len(queue)))
 	for len(queue) > 0 && ctx.Err() == nil {
@@ -124,6 +127,9 @@ func (s *search) run(ctx context.Context) error {
 
 // runBaseline runs the program without faults, and derives from its cost how many runs fit side by side.
 func (s *search) runBaseline(ctx context.Context) error {
+	if linked := slices.DeleteFunc(slices.Clone(s.layout.linkedDirs), func(name string) bool { return name == ".git" }); len(linked) > 0 {
+		s.sayf("these directories are not copied, so all runs share them, and a write changes your original: %.300s", strings.Join(linked, ", "))
+	}
 	s.sayf("running %s without faults", s.Name)
 	for attempt := 1; ; attempt++ {
 		self, children := ownCPU()
@@ -181,8 +187,21 @@ func (s *search) firstFailure(ctx context.Context, queue []explore.Schedule) (fa
 	return failed, rest
 }
 
-// examine shrinks a failure and confirms it. It becomes the report's finding, or one of the unconfirmed ones.
+// examine shrinks a failure and confirms it. It becomes the report's finding, or one of the unconfirmed ones. First, further
+// runs without faults show whether the runs disturb each other.
 func (s *search) examine(ctx context.Context, failed result) error {
+	switch control := s.firstFinding(ctx, explore.Schedule{Seed: s.Seed}, min(2, s.pool.size), s.RealTimeouts); {
+	case control.err != nil:
+		return s.setupError(ctx, control)
+	case control.finding == nil:
+	case control.finding.Kind == duplicate || control.finding.Kind == outOfOrder: // the first run has passed by chance
+		s.report.Finding = s.keep(control, true)
+		return nil
+	default:
+		control.err = fmt.Errorf("the program has passed its first run, and fails a later one without any fault (%s: %s). It probably keeps "+
+			"state between runs, such as offsets in a database. Reset that state with --setup, and give --parallel 1", control.finding.Kind, control.finding.Message)
+		return s.setupError(ctx, control)
+	}
 	if s.replay == nil {
 		failed = s.shrink(ctx, failed)
 	}
@@ -191,32 +210,10 @@ func (s *search) examine(ctx context.Context, failed result) error {
 		return nil
 	}
 	s.sayf("confirming that with Kafka's real timeouts, which takes a minute or two")
-	queue := slices.Repeat([]explore.Schedule{failed.outcome.Schedule}, confirmRuns)
-	// A run without faults beside the others shows whether the runs disturb each other.
-	controlled := s.pool.size == 1 || len(failed.outcome.Schedule.Faults) == 0
-	if !controlled {
-		queue = append([]explore.Schedule{{Seed: s.Seed}}, queue...)
-	}
-	var confirmed, broken result
-	s.poolWith(true).run(ctx, queue, func(res result) (_ []explore.Schedule, stop bool) {
-		isControl := len(res.outcome.Schedule.Faults) < len(failed.outcome.Schedule.Faults)
-		switch {
-		case res.err != nil:
-			broken = res
-		case isControl && res.finding != nil:
-			broken = res
-			broken.err = errors.New("the program fails without any fault when runs go side by side, but not when it runs alone. " +
-				"If the runs share a database, a port or a file, give --parallel 1")
-		case res.finding != nil && confirmed.finding == nil:
-			confirmed = res
-		}
-		controlled = controlled || isControl
-		return nil, broken.err != nil || controlled && confirmed.finding != nil
-	})
-	switch {
+	switch confirmed := s.firstFinding(ctx, failed.outcome.Schedule, confirmRuns, true); {
 	case ctx.Err() != nil:
-	case broken.err != nil:
-		return s.setupError(ctx, broken)
+	case confirmed.err != nil:
+		return s.setupError(ctx, confirmed)
 	case confirmed.finding != nil:
 		s.report.Finding = s.keep(confirmed, true)
 	default:
@@ -224,6 +221,17 @@ func (s *search) examine(ctx context.Context, failed result) error {
 		s.report.Unconfirmed = append(s.report.Unconfirmed, s.keep(failed, false))
 	}
 	return nil
+}
+
+// firstFinding runs a schedule up to n times, and returns the first run with a finding or an error, if there is one.
+func (s *search) firstFinding(ctx context.Context, schedule explore.Schedule, n int, realTimeouts bool) (first result) {
+	s.poolWith(realTimeouts).run(ctx, slices.Repeat([]explore.Schedule{schedule}, n), func(res result) (_ []explore.Schedule, stop bool) {
+		if stop = res.finding != nil || res.err != nil; stop {
+			first = res
+		}
+		return nil, stop
+	})
+	return first
 }
 
 // shrink returns a run that fails in the same way with fewer and shorter faults.

@@ -9,14 +9,13 @@ import (
 )
 
 // reportStall stores a stall as the run's finding. In the run without faults, it returns an error about the setup instead.
-func (s *story) reportStall() error {
-	v, records := s.view(), s.records()
+func (s *story) reportStall(cause string) error {
+	records := s.records()
 	results, _ := s.countResults(s.life)
 	missing := results.missing(records)
 	if s.profile == nil && len(records) > 0 && len(missing) == len(records) {
 		return s.noResults()
 	}
-	cause := s.causeOfStall(v)
 	if s.profile == nil {
 		return fmt.Errorf("the program stalls in the run without faults: %s", cause)
 	}
@@ -62,5 +61,6 @@ func (s *story) causeOfStall(v view) string {
 	case len(unread) > 0:
 		waited += ", and no process has fetched from " + strings.Join(unread, ", ")
 	}
-	return strings.Join(append([]string{waited}, states...), "; ") + ". A thread may have ended after an error, or may wait for a write that has failed; its log may say which"
+	return strings.Join(append([]string{waited}, states...), "; ") + ". A thread may have ended after an error, or may wait for a write that has failed; its log may say which. " +
+		"If the program is only slow, give it more time with --stall"
 }

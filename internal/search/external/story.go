@@ -1,6 +1,7 @@
 package external
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -47,6 +48,7 @@ type story struct {
 	lastTick      time.Time
 	progress      [2]int64 // results, and positions in the input
 	startsAtReset int32
+	stallCause    string // what the processes showed at the decision flushOrStall
 }
 
 func newStory(r *run, res *result) *story {
@@ -61,7 +63,7 @@ func (s *story) tell(ctx context.Context) error {
 	for _, step := range []func(context.Context) error{s.awaitFetches, s.feed, s.awaitEnd, s.checkResults} {
 		switch err := step(ctx); {
 		case errors.Is(err, errStall):
-			return s.reportStall()
+			return s.reportStall(cmp.Or(s.stallCause, s.causeOfStall(s.view())))
 		case err != nil:
 			return err
 		}
@@ -257,6 +259,7 @@ func (s *story) awaitEnd(ctx context.Context) error {
 		pause = max(2*tick, 2*time.Since(began)) // a slow check must leave time for the program
 		p, reached := s.position(v, snapshot)
 		p.complete, p.hasLast = len(results.missing(records)) == 0, results.hasLast(records)
+		p.abandoned = s.hasAbandoned(results.missing(records))
 		if now := [2]int64{int64(results.progress()), reached}; now[0] > s.progress[0] || now[1] > s.progress[1] {
 			if now[0] > s.progress[0] {
 				s.result.profile.longestWait = max(s.result.profile.longestWait, s.idle)
@@ -268,11 +271,24 @@ func (s *story) awaitEnd(ctx context.Context) error {
 		switch s.limits().decide(p, s.search.Expect) {
 		case checkResults:
 			return nil
+		case flushOrStall:
+			s.stallCause = s.causeOfStall(v)
+			return nil
 		case reportStall:
 			return errStall
 		case goOn:
 		}
 	}
+}
+
+// hasAbandoned reports whether the program regards one of the records as done.
+func (s *story) hasAbandoned(records []Record) bool {
+	s.traffic.mu.Lock()
+	defer s.traffic.mu.Unlock()
+	return slices.ContainsFunc(records, func(r Record) bool {
+		f := s.traffic.records[r.Number-1]
+		return f.committed && !f.committedInTransaction || !f.inTransaction && (f.write == acknowledged || f.writes > 0 && f.acks == 0)
+	})
 }
 
 // position returns what the cluster and the traffic show of the program's position, and a number that grows with it.
@@ -282,6 +298,7 @@ func (s *story) position(v view, snapshot brokersim.Snapshot) (p position, reach
 	writing := time.Since(s.traffic.lastWrite) < quiet/3
 	p.commits = s.traffic.commits > 0 || s.profile != nil && s.profile.commits
 	s.traffic.mu.Unlock()
+	p.batches = s.profile != nil && s.profile.lateResults && !s.realTimeouts
 	p.settled = !writing && s.results.hasRead(snapshot, func(p brokersim.PartitionState) int64 { return p.HighWatermark })
 	p.consuming, p.fetched = v.joined > 0, true
 
@@ -325,19 +342,25 @@ func (s *story) checkResults(ctx context.Context) error {
 	}
 	s.result.profile.lateResults = len(results.missing(records)) < missing
 	_, compared := results.early(records)
-	s.result.profile.comparable = compared > 0
+	s.result.profile.comparable, s.result.profile.unchecked = compared > 0, s.uncheckedTopics()
 
 	kind, affected := results.check(records, s.search.Expect)
 	if kind == "" {
 		return nil
+	}
+	if kind == lost && s.stallCause != "" && !s.hasAbandoned(affected) {
+		return errStall
 	}
 	if s.profile == nil && len(affected) == len(records) && kind == lost {
 		return s.noResults()
 	}
 	s.traffic.mu.Lock()
 	first := *s.traffic.records[affected[0].Number-1]
-	c := circumstances{outputs: s.search.outputs, transactions: s.traffic.transactionTimeout > 0, lateResults: s.profile != nil && s.profile.lateResults}
+	c := circumstances{outputs: s.search.outputs, transactions: s.traffic.transactionTimeout > 0}
 	s.traffic.mu.Unlock()
+	if c.usualTopics = s.result.profile.unchecked; s.profile != nil {
+		c.usualTopics, c.lateResults = s.profile.unchecked, s.profile.lateResults
+	}
 	c.faults = len(s.faults.Outcome().Injected()) > 0
 	kind, cause := explain(kind, first, c)
 	s.report(&Finding{Kind: kind, Cause: cause, Records: affected, Message: describe(kind, affected, len(records), s.search.Input, s.search.outputs)})
@@ -387,18 +410,26 @@ func (s *story) report(f *Finding) {
 	f.lastEvent, s.result.finding = s.cluster.Snapshot().Seq, f
 }
 
+// uncheckedTopics returns the topics to which the program has written tokens, and which are no outputs, as values of --out.
+func (s *story) uncheckedTopics() (places []string) {
+	s.traffic.mu.Lock()
+	defer s.traffic.mu.Unlock()
+	for _, topic := range slices.Sorted(maps.Keys(s.traffic.written)) {
+		if !slices.Contains(s.search.outputs.topics, topic) && topic != s.search.Input {
+			places = append(places, "topic:"+topic)
+		}
+	}
+	return places
+}
+
 // noResults returns the error for a run without faults in which no record has a result.
 func (s *story) noResults() error {
+	topics := s.uncheckedTopics()
 	s.traffic.mu.Lock()
 	defer s.traffic.mu.Unlock()
 	s.results.mu.Lock()
 	defer s.results.mu.Unlock()
-	elsewhere := slices.Sorted(maps.Keys(s.results.ignored))
-	for _, topic := range slices.Sorted(maps.Keys(s.traffic.written)) {
-		if !slices.Contains(s.search.outputs.topics, topic) {
-			elsewhere = append(elsewhere, "topic:"+topic)
-		}
-	}
+	elsewhere := append(slices.Sorted(maps.Keys(s.results.ignored)), topics...)
 	remedy := fmt.Sprintf("Check that the program accepts a record such as %.200s (--record and --key change it), "+
 		"and that it writes the token and flushes its output; --quiet and --stall give it more time", s.traffic.records[0].Value)
 	if len(elsewhere) > 0 {

@@ -36,8 +36,10 @@ type traffic struct {
 // A fate is what the program has done with one record.
 type fate struct {
 	Record
-	deliveries int  // fetch responses that had it
-	skipped    bool // a process began behind it, although it was not committed
+	deliveries int // fetch responses that had it
+	// A process began to read after the record, although it was not committed: at the latest offset, or at a position of its own.
+	skipped, passedOver bool
+	otherTopic          string // the newest topic that got its token and is no output
 
 	write                     writeState // of its result, if that goes to a topic
 	writes                    int
@@ -62,6 +64,7 @@ const (
 type client struct {
 	connected        bool
 	positions        map[int32]int64 // the newest fetch offset in each partition of the input; -1 for a share group
+	latest           map[int32]int64 // the latest offsets in the input that it has asked for
 	members          map[member]bool
 	transactionalIDs map[string]bool
 
@@ -74,7 +77,7 @@ type client struct {
 }
 
 func newClient() *client {
-	return &client{positions: map[int32]int64{}, members: map[member]bool{}, transactionalIDs: map[string]bool{}}
+	return &client{positions: map[int32]int64{}, latest: map[int32]int64{}, members: map[member]bool{}, transactionalIDs: map[string]bool{}}
 }
 
 // A member is a process's membership in a group.
@@ -140,6 +143,8 @@ func (t *traffic) request(c *client, request kmsg.Request, now time.Time) func(k
 	case *kmsg.FetchRequest:
 		t.fetch(c, q)
 		return t.fetchResponse
+	case *kmsg.ListOffsetsRequest:
+		return func(r kmsg.Response) { t.listOffsetsResponse(c, q, r.(*kmsg.ListOffsetsResponse)) }
 	case *kmsg.ProduceRequest:
 		return t.produce(q, now)
 	case *kmsg.OffsetCommitRequest, *kmsg.TxnOffsetCommitRequest, *kmsg.ShareAcknowledgeRequest:
@@ -196,6 +201,23 @@ func (t *traffic) metadataResponse(r kmsg.Response) {
 	}
 }
 
+func (t *traffic) listOffsetsResponse(c *client, q *kmsg.ListOffsetsRequest, r *kmsg.ListOffsetsResponse) {
+	const latest = -1
+	asked := map[int32]bool{}
+	for _, topic := range q.Topics {
+		for _, p := range topic.Partitions {
+			asked[p.Partition] = asked[p.Partition] || topic.Topic == t.input && p.Timestamp == latest
+		}
+	}
+	for _, topic := range r.Topics {
+		for _, p := range topic.Partitions {
+			if topic.Topic == t.input && asked[p.Partition] {
+				remember(c.latest, p.Partition, p.Offset)
+			}
+		}
+	}
+}
+
 func (t *traffic) fetch(c *client, q *kmsg.FetchRequest) {
 	for _, topic := range q.Topics {
 		if t.topic(topic.Topic, topic.TopicID) != t.input {
@@ -203,7 +225,12 @@ func (t *traffic) fetch(c *client, q *kmsg.FetchRequest) {
 		}
 		for _, p := range topic.Partitions {
 			if _, known := c.positions[p.Partition]; !known {
-				t.each(p.Partition, 0, p.FetchOffset, func(r *fate) { r.skipped = r.skipped || !r.committed })
+				atLatest := c.latest[p.Partition] == p.FetchOffset
+				t.each(p.Partition, 0, p.FetchOffset, func(r *fate) {
+					if !r.committed && !r.skipped && !r.passedOver {
+						r.skipped, r.passedOver = atLatest, !atLatest
+					}
+				})
 			}
 			remember(c.positions, p.Partition, p.FetchOffset)
 		}
@@ -309,6 +336,9 @@ func (t *traffic) produce(q *kmsg.ProduceRequest, now time.Time) func(kmsg.Respo
 				remember(t.written, name, true)
 			}
 			if !slices.Contains(t.outputTopics, name) {
+				for _, r := range records {
+					r.otherTopic = name
+				}
 				continue
 			}
 			writes[topicPartition{name, p.Partition}] = records
