@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -48,7 +49,7 @@ func exploreCommand() *cobra.Command {
 			switch {
 			case strings.Contains(o.Input, ","):
 				err = errors.New("a search feeds one topic; give one --in, and create the others with --topic")
-			case cmd.ArgsLenAtDash() > 0:
+			case cmd.ArgsLenAtDash() < 0 && slices.Contains(args, "--"):
 				err = fmt.Errorf(`%.80q belongs to no flag; put quotes around a value with spaces, and the program after "--"`, args[0])
 			case samples != "" && cmd.Flags().Changed("record"):
 				err = errors.New("give --record or --samples, not both")
@@ -81,6 +82,7 @@ func exploreCommand() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.SortFlags = false
+	f.SetInterspersed(false) // what follows the program's name is its own
 	f.StringArrayVar(&inputs, "in", nil, "the `TOPIC` that the program reads")
 	f.StringArrayVar(&o.Outputs, "out", nil, "a `PLACE` with results: stdout, stderr, file:NAME or topic:NAME; may be repeated (default stdout)")
 	f.StringVar(&o.Check, "check", "", "a shell `COMMAND` that prints the results, such as a query")

@@ -194,6 +194,8 @@ func TestAWrongSetup_GetsItsCauseAndRemedy(t *testing.T) {
 		"the command of --setup has failed":                      {"--setup", "false", "program"},
 		"the command of --check has failed: exit status 127":     {"--check", "no-such-command", "program"},
 		"no fault took place in 1 run":                           {"--runs", "1", "--replay", "at 1s: crash billing for 1s", "program"},
+		`begin with "env"`:                                       {"--", "DEBUG=1", "true"},
+		`"b" belongs to no flag`:                                 {"--key", "a", "b", "program"},
 		`cannot start "no-such-program"`:                         {"--", "no-such-program"},
 		"without quotes around the whole command line":           {"--", "python billing.py"},
 	} {

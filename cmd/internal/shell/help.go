@@ -30,6 +30,9 @@ func (c Command) Details() (paragraphs []string) {
 	if c.fault == nil {
 		return paragraphs
 	}
+	if c.fault.Name == "slow-disk" {
+		paragraphs = append(paragraphs, `The older spellings "slow NODE" and "slow disk NODE" have a delay of 3s unless you give one, and "slow NODE for TIME" is slow-network.`)
+	}
 	if !c.fault.Instant {
 		paragraphs = append(paragraphs, durationHelp)
 	}

@@ -126,7 +126,7 @@ func (p *parser) findNode() faults.Node {
 	if IsNumber(p.peek()) && !IsNumber(name) {
 		name += "-" + p.peek()
 	}
-	roles := []string{"leader", "follower", "active", "clients", "group-coordinator", "transaction-coordinator"}
+	roles := []string{"leader", "follower", "clients", "group-coordinator", "transaction-coordinator"}
 	hint := cmp.Or(nearest.Hint(typed, roles), nearest.Hint(name, append(names, "coordinator")))
 	p.fail("%s needs a node: %.40q is none of %s%s", p.command.Name, typed, all, hint)
 	return nil

@@ -11,6 +11,7 @@ type circumstances struct {
 	outputs      outputs
 	transactions bool     // the program uses them
 	faults       bool     // the run had any
+	onlySIGTERM  bool     // its one fault was a restart
 	usualTopics  []string // see profile.unchecked
 	// lateResults is true if results appeared only at the program's end in the run without faults.
 	lateResults bool
@@ -57,6 +58,8 @@ func causeOfLoss(r fate, c circumstances) string {
 		return "the program drops the record even without a fault. If it filters records, feed only those that it keeps; if it has further outputs, add them with --out"
 	case c.lateResults:
 		return "the program keeps results in a buffer until it ends, and commits their records earlier. Flush the output before each commit"
+	case c.onlySIGTERM && r.committed:
+		return "the program committed the record, and ended after SIGTERM before its work on it was done. Finish the work before the last commit; closing a consumer may commit too"
 	case r.passedOver:
 		return "the program fetched the record, and began to read after it when it started again. It stores its position before the result is safe"
 	case r.committed && len(c.outputs.topics) > 0:

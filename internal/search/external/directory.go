@@ -69,6 +69,9 @@ func newLayout(o *Options, results []string) (*layout, error) {
 		if strings.Contains(l.args[0], " ") {
 			remedy = `give each argument by itself after "--", without quotes around the whole command line`
 		}
+		if strings.Contains(l.args[0], "=") {
+			remedy = `to set a variable, begin with "env", as in: -- env DEBUG=1 python billing.py`
+		}
 		return nil, fmt.Errorf("cannot start %.200q: %w; %s", l.args[0], errors.Unwrap(err), remedy)
 	}
 	return l, nil

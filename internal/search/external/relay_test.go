@@ -154,6 +154,11 @@ func TestExplain_NamesADeadLetterTopic(t *testing.T) {
 	require.Contains(t, cause, "before a broker had acknowledged")
 }
 
+func TestExplain_NamesTheShutdown(t *testing.T) {
+	_, cause := explain(lost, fate{deliveries: 1, committed: true}, circumstances{faults: true, onlySIGTERM: true})
+	require.Contains(t, cause, "ended after SIGTERM")
+}
+
 func TestPool_ReturnsWhatItHasInterrupted(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := pool{size: 2, spacing: time.Millisecond, play: func(ctx context.Context, s explore.Schedule) result {

@@ -202,7 +202,8 @@ func (s *search) examine(ctx context.Context, failed result) error {
 			"state between runs, such as offsets in a database. Reset that state with --setup, and give --parallel 1", control.finding.Kind, control.finding.Message)
 		return s.setupError(ctx, control)
 	}
-	if s.replay == nil {
+	// Each try of a stall waits for the whole limit, which is too much for a shorter duration of one fault.
+	if s.replay == nil && (failed.finding.Kind != stall || len(failed.outcome.Schedule.Faults) > 1) {
 		failed = s.shrink(ctx, failed)
 	}
 	if s.RealTimeouts || !s.Confirm {

@@ -361,7 +361,8 @@ func (s *story) checkResults(ctx context.Context) error {
 	if c.usualTopics = s.result.profile.unchecked; s.profile != nil {
 		c.usualTopics, c.lateResults = s.profile.unchecked, s.profile.lateResults
 	}
-	c.faults = len(s.faults.Outcome().Injected()) > 0
+	injected := s.faults.Outcome().Injected()
+	c.faults, c.onlySIGTERM = len(injected) > 0, len(injected) == 1 && injected[0].Kind == "restart"
 	kind, cause := explain(kind, first, c)
 	s.report(&Finding{Kind: kind, Cause: cause, Records: affected, Message: describe(kind, affected, len(records), s.search.Input, s.search.outputs)})
 	return nil
