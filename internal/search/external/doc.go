@@ -18,7 +18,8 @@
 //
 //   - run.go sets it up, story.go feeds and waits, and results.go reads the results.
 //   - instance.go starts the program again and again, directory.go makes its directory, and relay.go serves its connections.
-//   - groups.go gives the program's groups a position, and stall.go says why a program makes no progress.
+//   - groups.go gives the program's groups a position, stall.go says why a program makes no progress, and
+//     known_stalls.go recognizes the bugs of clients that cause that.
 //   - kinds.go adds signals to the faults, and timeouts.go shortens the waits that follow them.
 //   - child.go runs one command with its descendants, and janitor.go removes what remains if this process dies.
 //

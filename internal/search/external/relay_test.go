@@ -96,9 +96,19 @@ func TestTraffic_RecognizesTheKnownStall(t *testing.T) {
 	traffic.request(c, &kmsg.ApiVersionsRequest{ClientSoftwareName: "confluent-kafka-python"}, now)
 	require.True(t, c.librdkafka)
 	traffic.request(c, &kmsg.OffsetFetchRequest{}, now)(&kmsg.OffsetFetchResponse{Groups: []kmsg.OffsetFetchResponseGroup{{ErrorCode: kerr.NotCoordinator.Code}}})
-	require.Equal(t, now, c.offsetFetchFailed)
+	stalled := func() *knownStall { return c.knownStall(now.Add(time.Minute), time.Minute) }
+	require.Equal(t, errOffsetFetchStall, stalled())
 	traffic.request(c, &kmsg.OffsetFetchRequest{}, now)
-	require.Zero(t, c.offsetFetchFailed, "a client that asks again does not have the bug")
+	require.Nil(t, stalled(), "a client that asks again does not have the bug")
+
+	for code, want := range map[int16]*knownStall{0: nil, kerr.NotCoordinator.Code: errSendOffsetsStall} {
+		traffic.request(c, &kmsg.AddOffsetsToTxnRequest{}, now)
+		require.Equal(t, errSendOffsetsStall, stalled())
+		traffic.request(c, &kmsg.TxnOffsetCommitRequest{}, now)(&kmsg.TxnOffsetCommitResponse{Topics: []kmsg.TxnOffsetCommitResponseTopic{{
+			Partitions: []kmsg.TxnOffsetCommitResponseTopicPartition{{ErrorCode: code}},
+		}}})
+		require.Equal(t, want, stalled())
+	}
 }
 
 func TestTraffic_NamesTheCauseOfALoss(t *testing.T) {

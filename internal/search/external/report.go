@@ -34,7 +34,7 @@ type Report struct {
 	Parallel int            `json:"parallel"`
 	Seconds  float64        `json:"seconds"`
 
-	knownStalls []explore.Schedule
+	knownStalls map[*knownStall][]explore.Schedule
 	missed      []string // why the faults of the newest run did not take place
 }
 
@@ -52,8 +52,6 @@ type Finding struct {
 
 	lastEvent uint64
 }
-
-const knownStallURL = "https://github.com/confluentinc/librdkafka/issues/5586"
 
 // shownLines is how many lines of the program's output an error shows.
 const shownLines = 15
@@ -75,8 +73,8 @@ func (s *search) count(res result) {
 		key := explore.Fault{Kind: faults[0].Kind, Point: explore.Point{Object: faults[0].Point.Object}}
 		s.covered[key] = s.covered[key] || res.outcome.Faults[0].Injected
 	}
-	if res.knownStall {
-		r.knownStalls = append(r.knownStalls, res.outcome.Schedule)
+	if res.knownStall != nil {
+		r.knownStalls[res.knownStall] = append(r.knownStalls[res.knownStall], res.outcome.Schedule)
 	}
 }
 
@@ -84,6 +82,11 @@ func (s *search) count(res result) {
 func (s *search) checkCoverage() error {
 	if r := s.report; len(r.Faults) == 0 && len(r.missed) > 0 {
 		return fmt.Errorf("no fault took place in %s, so the search has tested nothing: %s", plural(r.Runs, "run"), r.missed[0])
+	}
+	for bug, schedules := range s.report.knownStalls {
+		if len(schedules) == s.report.Runs {
+			return fmt.Errorf("no run has reached its end, so the search has tested nothing: %w", bug)
+		}
 	}
 	var missed []string
 	for f, injected := range s.covered {
@@ -158,9 +161,11 @@ func (s *search) save(res result) (logs []string, viewer string) {
 
 func (s *search) finishReport(took time.Duration, err error) {
 	r := &s.report
-	if n := len(r.knownStalls); n > 0 {
-		s.warnf("in %s, %v, and so the consumer never fetched. That is a known bug of the client (%s), and not of the program. The first schedule was: %s",
-			plural(n, "run"), errKnownStall, knownStallURL, oneLine(r.knownStalls[0]))
+	for _, bug := range []*knownStall{errOffsetFetchStall, errSendOffsetsStall} {
+		if schedules := r.knownStalls[bug]; len(schedules) > 0 {
+			s.warnf("in %s, %v. That is a known bug of the client, and not of the program. The first schedule was: %s",
+				plural(len(schedules), "run"), bug, oneLine(schedules[0]))
+		}
 	}
 	switch {
 	case err != nil:

@@ -75,9 +75,9 @@ type result struct {
 	outcome    explore.Outcome
 	profile    profile
 	records    int
-	finding    *Finding // nil if the run has passed
-	knownStall bool     // the run has ended early with errKnownStall
-	err        error    // the run could not be completed
+	finding    *Finding    // nil if the run has passed
+	knownStall *knownStall // the bug that has ended the run early, or nil
+	err        error       // the run could not be completed
 
 	logs   map[string]string // by instance, unless the run has passed
 	viewer []byte            // likewise
@@ -119,8 +119,8 @@ func (s *search) play(ctx context.Context, schedule explore.Schedule, known *pro
 	switch {
 	case res.outcome.Failed():
 		res.err = fmt.Errorf("the search has failed, and not the program; please report this: %s", res.outcome.Failures[0].Text)
-	case errors.Is(res.err, errKnownStall):
-		res.knownStall, res.err = true, nil
+	case errors.As(res.err, &res.knownStall):
+		res.err = nil
 	case res.finding != nil:
 		res.outcome.Failures = []explore.Failure{{Text: res.finding.Message, Check: res.finding.Kind}}
 		res.viewer = r.viewerOf(res.finding)

@@ -48,7 +48,7 @@ type Progress struct {
 // wrong or ctx has ended. The report then has the program's output, if there is any.
 func Search(ctx context.Context, o Options, progress func(Progress)) (Report, error) {
 	began := time.Now()
-	s := &search{Options: o, progress: progress, report: Report{Faults: map[string]int{}}, covered: map[explore.Fault]bool{}}
+	s := &search{Options: o, progress: progress, report: Report{Faults: map[string]int{}, knownStalls: map[*knownStall][]explore.Schedule{}}, covered: map[explore.Fault]bool{}}
 	err := s.prepare()
 	if err == nil {
 		err = s.run(ctx)
@@ -137,9 +137,9 @@ func (s *search) runBaseline(ctx context.Context) error {
 		switch {
 		case s.baseline.err != nil:
 			return s.setupError(ctx, s.baseline)
-		case s.baseline.knownStall && attempt == baselineRuns:
-			return fmt.Errorf("in each run without faults, %w (%s)", errKnownStall, knownStallURL)
-		case s.baseline.knownStall:
+		case s.baseline.knownStall != nil && attempt == baselineRuns:
+			return fmt.Errorf("in each run without faults, %w", s.baseline.knownStall)
+		case s.baseline.knownStall != nil:
 			continue
 		}
 		selfAfter, childrenAfter := ownCPU()

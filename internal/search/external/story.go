@@ -26,17 +26,12 @@ const (
 	maxSurveyTime = 12 * time.Second
 	joinTime      = 5 * time.Second  // how long the first record waits for an instance that has connected, and gets no partition
 	stopTime      = 10 * time.Second // how long the program may take to write its last results after SIGTERM
-	// knownStallTime is how long librdkafka may take to repeat an OffsetFetch request.
-	knownStallTime = 8 * time.Second
 )
 
 // maxTrickled is how many records a run feeds one by one, while it waits for its faults.
 const maxTrickled = 40
 
-var (
-	errStall      = errors.New("the program makes no progress")
-	errKnownStall = errors.New("librdkafka does not repeat an OffsetFetch request")
-)
+var errStall = errors.New("the program makes no progress")
 
 // A story is the main goroutine of a run.
 type story struct {
@@ -76,7 +71,7 @@ type view struct {
 	positions         map[int32]int64 // the highest fetch offset in each partition of the input
 	starting          time.Duration   // the age of the oldest process that has not connected, or 0
 	connected, joined int             // processes that have connected, and those that have also fetched
-	knownStall        bool
+	knownStall        *knownStall
 }
 
 func (s *story) view() view {
@@ -98,8 +93,7 @@ func (s *story) view() view {
 				v.positions[partition] = offset
 			}
 		}
-		failed := p.client.offsetFetchFailed
-		v.knownStall = v.knownStall || p.client.librdkafka && !failed.IsZero() && time.Since(failed) > knownStallTime
+		v.knownStall = cmp.Or(v.knownStall, p.client.knownStall(time.Now(), s.idle))
 	}
 	return v
 }
@@ -118,8 +112,8 @@ func (s *story) wait(ctx context.Context, d time.Duration) (view, error) {
 		s.resetIdle()
 	case v.starting > s.search.StartTimeout || !slices.ContainsFunc(s.instances, func(in *instance) bool { return !in.done.Load() }):
 		return v, errStall
-	case v.knownStall && s.idle > knownStallTime/2:
-		return v, errKnownStall
+	case v.knownStall != nil:
+		return v, v.knownStall
 	case v.starting == 0 || s.starts.Load()-s.startsAtReset > excusedStarts*int32(len(s.instances)):
 		s.idle += time.Since(s.lastTick)
 	}

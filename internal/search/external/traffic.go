@@ -71,6 +71,8 @@ type client struct {
 	librdkafka bool
 	// offsetFetchFailed is when its newest OffsetFetch reached a broker that was not the group coordinator, or zero.
 	offsetFetchFailed time.Time
+	// offsetsAdded is when it sent AddOffsetsToTxn, or zero once it has committed those offsets or ended the transaction.
+	offsetsAdded time.Time
 
 	lastRequest   string
 	lastRequestAt time.Time
@@ -147,8 +149,20 @@ func (t *traffic) request(c *client, request kmsg.Request, now time.Time) func(k
 		return func(r kmsg.Response) { t.listOffsetsResponse(c, q, r.(*kmsg.ListOffsetsResponse)) }
 	case *kmsg.ProduceRequest:
 		return t.produce(q, now)
-	case *kmsg.OffsetCommitRequest, *kmsg.TxnOffsetCommitRequest, *kmsg.ShareAcknowledgeRequest:
+	case *kmsg.OffsetCommitRequest, *kmsg.ShareAcknowledgeRequest:
 		t.commit(request)
+	case *kmsg.AddOffsetsToTxnRequest:
+		c.offsetsAdded = now
+	case *kmsg.EndTxnRequest:
+		c.offsetsAdded = time.Time{}
+	case *kmsg.TxnOffsetCommitRequest:
+		t.commit(request)
+		return func(r kmsg.Response) {
+			topics := r.(*kmsg.TxnOffsetCommitResponse).Topics
+			if len(topics) > 0 && len(topics[0].Partitions) > 0 && !kerr.IsRetriable(kerr.ErrorForCode(topics[0].Partitions[0].ErrorCode)) {
+				c.offsetsAdded = time.Time{}
+			}
+		}
 	case *kmsg.ShareFetchRequest:
 		t.commit(request)
 		return func(r kmsg.Response) { t.shareFetchResponse(c, q, r.(*kmsg.ShareFetchResponse)) }
