@@ -109,7 +109,11 @@ func TestLatestIsChosenOnce(t *testing.T) {
 	withAndWithoutGuard(t, guard.StartStoredFirst, "1-1#1", "", "Q2", func(s *scenario) string {
 		s.configure("share.auto.offset.reset=latest")
 		s.produce("a")
+		// A session that arrives after the leader has loaded the state asks for a confirmation, which also stores the start
+		// offset. The delay lets ann's session arrive first.
+		delay := s.c.Net().Latency([]brokersim.End{brokersim.B(2)}, []brokersim.End{brokersim.B(1)}, time.Millisecond, 0)
 		s.Empty(s.worker("ann").fetch())
+		delay.Heal()
 		s.produce("b")
 		s.kill(2)
 		return s.worker("bob").fetch()
