@@ -59,7 +59,6 @@ type run struct {
 
 // A profile is what the run without faults has shown of the program.
 type profile struct {
-	survey      explore.Survey
 	groups      []group
 	commits     bool
 	feedTime    time.Duration // from the first record to the end of the survey
@@ -115,7 +114,7 @@ func (s *search) play(ctx context.Context, schedule explore.Schedule, known *pro
 	r.tearDown()
 
 	res.outcome.Skipped, res.outcome.Log = "", nil
-	res.profile.survey, res.profile.groups = res.outcome.Survey, slices.Collect(maps.Keys(r.groups))
+	res.profile.groups = slices.Collect(maps.Keys(r.groups))
 	switch {
 	case res.outcome.Failed():
 		res.err = fmt.Errorf("the search has failed, and not the program; please report this: %s", res.outcome.Failures[0].Text)
