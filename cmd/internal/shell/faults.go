@@ -41,7 +41,7 @@ func injectFault(p *parser) error {
 	twoWords := slices.Contains(p.command.fault.Aliases, p.calledAs+" "+strings.ToLower(p.peek())) // as in "full disk"
 	if twoWords {
 		p.next()
-	} else if p.calledAs == slow && duration > 0 && !slices.ContainsFunc(p.words, isAmount) {
+	} else if p.calledAs == slow && duration > 0 && !slices.ContainsFunc(splitAtCommas(p.words), isAmount) {
 		p.command, _ = commandNamed(slowNetwork)
 	}
 	kind := p.command.fault

@@ -93,7 +93,7 @@ func (p *parser) findNode() faults.Node {
 	typed := p.next()
 	name := ResolveControllerAlias(typed)
 	if role, ok := coordinatorRoles[name]; ok {
-		return p.coordinatorOf(role)
+		return p.coordinatorOf(name, role)
 	}
 	if name == "coordinator" && !IsNumber(p.peek()) {
 		return p.active()
@@ -111,6 +111,10 @@ func (p *parser) findNode() faults.Node {
 			name += "-" + p.next()
 			typed = name
 		}
+	}
+	if strings.Contains(name, ",") {
+		p.failList(typed)
+		return nil
 	}
 	var names []string
 	for _, n := range faults.Nodes(p.c) {
@@ -132,6 +136,15 @@ func (p *parser) findNode() faults.Node {
 	return nil
 }
 
+// failList records the error that a list was found in place of one node.
+func (p *parser) failList(list string) {
+	remedy := "give one command for each node"
+	if p.calledAs == slow {
+		remedy += fmt.Sprintf(", or to slow their network, write %.60q", slowNetwork+" "+list)
+	}
+	p.fail("%s takes one node, not the list %.40q; %s", p.command.Name, list, remedy)
+}
+
 func (p *parser) active() faults.Node {
 	if n := p.c.Coordinator().Active(); n != nil {
 		return n
@@ -142,18 +155,22 @@ func (p *parser) active() faults.Node {
 
 // A coordinatorRole is the role of the broker that is responsible for a group or a transactional id.
 type coordinatorRole struct {
-	of   string
-	find func(*brokersim.Cluster, string) *brokersim.Broker
+	of, example string
+	find        func(*brokersim.Cluster, string) *brokersim.Broker
 }
 
 var coordinatorRoles = map[string]coordinatorRole{
-	"group-coordinator":       {"group", (*brokersim.Cluster).GroupCoordinator},
-	"transaction-coordinator": {"transactional id", (*brokersim.Cluster).TransactionCoordinator},
+	"group-coordinator":       {"group", "billing", (*brokersim.Cluster).GroupCoordinator},
+	"transaction-coordinator": {"transactional id", "shop", (*brokersim.Cluster).TransactionCoordinator},
 }
 
 // coordinatorOf reads a group or a transactional id, and returns the broker that has the role for it.
-func (p *parser) coordinatorOf(role coordinatorRole) faults.Node {
-	id := p.word("a " + role.of)
+func (p *parser) coordinatorOf(name string, role coordinatorRole) faults.Node {
+	if len(p.words) == 0 {
+		p.fail(`%s needs a %s after %s, as in "%[3]s %s"`, p.command.Name, role.of, name, role.example)
+		return nil
+	}
+	id := p.next()
 	if b := role.find(p.c, id); b != nil {
 		return b
 	}

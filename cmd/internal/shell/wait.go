@@ -2,6 +2,7 @@ package shell
 
 import (
 	"context"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -135,9 +136,20 @@ func caughtUp(p *parser) brokersim.Cond {
 		if _, err := time.ParseDuration(strings.ToLower(p.peek())); err == nil && len(p.words) == 1 {
 			break // the timeout
 		}
+		if len(p.words) == 1 && p.timeout == "" {
+			p.rejectTimeWithoutUnit(p.peek())
+		}
 		g.Topics = append(g.Topics, p.next())
 	}
 	return g.Holds
+}
+
+// rejectTimeWithoutUnit fails if word, which may be a topic or the timeout, is a number and no topic has that name.
+func (p *parser) rejectTimeWithoutUnit(word string) {
+	isTopic := func(part brokersim.PartitionState) bool { return part.Topic == word }
+	if IsNumber(strings.Replace(word, ".", "", 1)) && !slices.ContainsFunc(p.c.Snapshot().Partitions, isTopic) {
+		p.fail("there is no topic %.40q; a time needs a unit, as in %.40[1]ss", word)
+	}
 }
 
 func onReplica(cond func(topic string, partition, broker int32) brokersim.Cond) func(*parser) brokersim.Cond {

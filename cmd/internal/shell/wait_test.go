@@ -32,6 +32,9 @@ func TestWait_ChecksTheConditionThatItNames(t *testing.T) {
 			"fenced 1 1ms":                      "to be fenced",
 			"group-stable g 2 1ms":              "group g to exist",
 			"caught-up g 1ms":                   "group g to exist",
+			"caught-up g 5":                     `there is no topic "5"; a time needs a unit, as in 5s`,
+			"caught-up g new-orders 1.5":        "as in 1.5s",
+			"caught-up g 5 1ms":                 "group g to exist",
 			"caught-up":                         "needs a group",
 			"group-empty g 1ms":                 "group g to exist",
 			"group-offset g new-orders-0 5 1ms": "group g to exist",
@@ -52,6 +55,13 @@ func TestWait_ChecksTheConditionThatItNames(t *testing.T) {
 		began := time.Now()
 		require.NoError(t, executeLine(c.Cluster, "sleep 2s", io.Discard))
 		require.Equal(t, 2*time.Second, time.Since(began))
+	})
+}
+
+func TestWait_TakesANumberForATopicThatExists(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("2026", 1, 1))
+		require.ErrorContains(t, executeLine(c.Cluster, "wait caught-up g 2026", io.Discard), "waited 30s for group g to exist")
 	})
 }
 
