@@ -21,8 +21,6 @@ import (
 	"os"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/output"
 )
@@ -39,20 +37,7 @@ func run(args []string, in io.Reader, out, errs io.Writer) int {
 }
 
 func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writer) int {
-	root := &cobra.Command{
-		Use:   "brokersim",
-		Short: "A whole Kafka-compatible cluster inside one process",
-	}
-	add := func(title string, commands ...*cobra.Command) {
-		root.AddGroup(&cobra.Group{ID: title, Title: title})
-		for _, cmd := range commands {
-			cmd.GroupID = title
-			root.AddCommand(cmd)
-		}
-	}
-	add("Start here:", upCommand(), demoCommand(), exploreCommand(), testCommand(), glossaryCommand(), versionCommand(), licensesCommand())
-	add("Use a running cluster:", admin.Commands(admin.Env{})...)
-	add(`Inject and remove faults in a cluster that was started with "up --control" or "up --page":`, append(admin.ShellCommands(), admin.Ready(), admin.SelfTest())...)
+	root := rootCommand()
 	root.SetIn(in)
 	root.SetOut(out)
 	root.SetErr(errs)

@@ -57,22 +57,16 @@ func upCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "up",
 		Short: "Start a cluster and run it until Ctrl-C",
-		Long: `Start a cluster for clients outside this process and narrate what happens in it.
+		Long: `Start a cluster for clients outside this process, and print what happens in it.
 
-Broker 1 listens on --port, broker 2 on the next one, and so on, on 127.0.0.1 and
-::1, since clients resolve localhost to either.
-
-By default all data is kept in memory and is lost when the process ends. With --data-dir it is
-stored in a directory, and the cluster resumes from there, even after a crash.
-
-To inject a fault, type a command such as "kill 2" while the cluster runs, or write it to
-standard input. The command "help" lists all commands.
+By default it has three brokers on localhost:9092 to 9094, and keeps all data in memory. To inject a
+fault, type a command such as "kill 2" while the cluster runs; "help" lists the commands.
 
 Each flag has an environment variable, such as BROKERSIM_UP_DATA_DIR for --data-dir.`,
 		Example: `  brokersim up -t orders:3:2 -c min.insync.replicas=2
-  brokersim up --data-dir ./data
-  brokersim up --port 0 --control --json --exit-on-eof
-  kcat -b localhost:9092 -L`,
+  brokersim up --page                                     # with the viewer, for a browser
+  brokersim up --data-dir ./data                          # resumes from there, even after a crash
+  brokersim up --port 0 --control --json --exit-on-eof    # as a fixture for a test`,
 		Args: takePorts(ports),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := setFlagsFromEnv(cmd.Flags(), os.Environ(), cmd.ErrOrStderr()); err != nil {
@@ -120,6 +114,7 @@ Each flag has an environment variable, such as BROKERSIM_UP_DATA_DIR for --data-
 	f.BoolVar(&u.json, "json", false, "print JSON lines; the first has all addresses, and comes when the cluster is ready")
 	f.BoolVar(&u.exitOnEOF, "exit-on-eof", false, "stop the cluster when standard input ends")
 	f.BoolVar(&u.exitOnError, "exit-on-error", false, "stop the cluster with status 1 when a command on standard input fails")
+	cmd.SetUsageFunc(printUpUsage)
 	return cmd
 }
 

@@ -47,15 +47,18 @@ func ClusterCommands() []Command {
 }
 
 // Commands returns ClusterCommands and the commands that control the shell itself.
-func Commands() []Command {
-	return append(ClusterCommands(), []Command{
+func Commands() []Command { return append(ClusterCommands(), ownCommands()...) }
+
+// ownCommands returns the commands that control the shell itself.
+func ownCommands() []Command {
+	return []Command{
 		{Name: "sleep", Params: "TIME", Summary: "pause a script: sleep 2s", do: sleep},
 		{Name: "watch", Params: "[TOPIC]", Summary: "show a live table of the replicas", do: watch},
 		{Name: "unwatch", Summary: "hide the table of replicas", do: atPrompt(Prompt.Unwatch)},
 		{Name: "glossary", Params: "[WORD]", Summary: "explain a word, such as ISR", do: func(p *parser) error { return PrintGlossary(p.Out, p.words) }},
 		{Name: "help", Aliases: []string{"?"}, Params: "[COMMAND]", Summary: "print this list, or the help for one command", do: help},
 		{Name: "quit", Aliases: []string{"exit"}, Summary: "stop the cluster, as Ctrl-C does", do: atPrompt(Prompt.Quit)},
-	}...)
+	}
 }
 
 // withoutArgs returns the implementation of a command that takes no arguments.

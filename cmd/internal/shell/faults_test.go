@@ -110,6 +110,17 @@ func TestCommands_NoTwoShareASpelling(t *testing.T) {
 	}
 }
 
+func TestGroups_HaveEveryClusterCommandOnce(t *testing.T) {
+	var all, grouped []string
+	for _, v := range ClusterCommands() {
+		all = append(all, v.Name)
+	}
+	for _, g := range Groups {
+		grouped = append(grouped, g.Names...)
+	}
+	require.ElementsMatch(t, all, grouped)
+}
+
 func TestViewer_ButtonsAreFaultsOfTheTable(t *testing.T) {
 	html, err := os.ReadFile("../../../page/assets/page.html")
 	require.NoError(t, err)

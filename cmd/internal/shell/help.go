@@ -8,6 +8,24 @@ import (
 	"github.com/brokersim/brokersim/internal/base/fold"
 )
 
+// A Group is a heading of the help, with the names of its commands.
+type Group struct {
+	Title string
+	Names []string
+}
+
+// Groups sorts ClusterCommands by what they act on. The usual commands of each group come first.
+var Groups = []Group{
+	{"processes", []string{"kill", "stop", "power-off", "pause", "restart", "rocketmq"}},
+	{"disks", []string{"slow-disk", "fill-disk", "fail-disk", "wipe", "rot"}},
+	{"network", []string{"isolate", "cut", "one-way", "slow-network", "latency", "bandwidth", "loss"}},
+	{"requests", []string{"intercept", "fail-next"}},
+	{"security", []string{"revoke", "grant", "setpassword", "deleteuser", "endsessions", "bad-certificate", "fail-tokens"}},
+	{"recovery", []string{"heal", "start", "resume"}},
+	{"brokers", []string{"add", "decommission"}},
+	{"state", []string{"wait", "dump"}},
+}
+
 // legend explains the upper-case placeholders in the usage of the commands.
 var legend = [][2]string{
 	{"NODE", "broker-2 (or just 2); a coordinator (Kafka's controller) node: coordinator-1, or coordinator for the active one; " +
@@ -53,28 +71,48 @@ func usages(commands []Command, subcommands []Subcommand) (all []Usage) {
 }
 
 func help(p *parser) error {
-	listed, details := usages(Commands(), p.subcommands), []string{durationHelp}
-	for _, l := range legend {
-		details = append(details, fmt.Sprintf("%-6s  %s", l[0], l[1]))
-	}
-	if len(p.words) > 0 {
-		if p.Subcommand(p.peek()) != nil {
-			p.words = append(p.words, "--help")
-			return p.execute()
+	var text strings.Builder
+	details := []string{durationHelp}
+	switch {
+	case len(p.words) == 0:
+		listCommands(&text, p.subcommands)
+		for _, l := range legend {
+			details = append(details, fmt.Sprintf("%-6s  %s", l[0], l[1]))
 		}
+	case p.Subcommand(p.peek()) != nil:
+		p.words = append(p.words, "--help")
+		return p.execute()
+	default:
 		v, err := p.readCommand()
 		if err != nil {
 			return err
 		}
-		listed, details = usages([]Command{v}, nil), v.Details()
-	}
-	var text strings.Builder
-	for _, u := range listed {
-		fmt.Fprintf(&text, "%-33s  %s\n", u.Usage, u.Summary)
+		writeUsages(&text, usages([]Command{v}, nil))
+		details = v.Details()
 	}
 	for _, paragraph := range details {
 		fmt.Fprintf(&text, "  %s\n", paragraph)
 	}
 	_, err := io.WriteString(p.Out, fold.Text(text.String(), fold.Columns))
 	return err
+}
+
+// listCommands writes the usage of every command, with an empty line after each group.
+func listCommands(w io.Writer, subcommands []Subcommand) {
+	for _, g := range Groups {
+		var commands []Command
+		for _, name := range g.Names {
+			v, _ := commandNamed(name)
+			commands = append(commands, v)
+		}
+		writeUsages(w, usages(commands, nil))
+		fmt.Fprintln(w)
+	}
+	writeUsages(w, usages(ownCommands(), subcommands))
+}
+
+func writeUsages(w io.Writer, all []Usage) {
+	for _, u := range all {
+		fmt.Fprintf(w, "%-33s  %s\n", u.Usage, u.Summary)
+	}
 }
