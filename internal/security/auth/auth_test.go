@@ -72,6 +72,8 @@ func TestSCRAM_FollowsTheRFC(t *testing.T) {
 		"authorization id": {"n,a=admin,n=user,r=x"},
 		"delegation":       {clientFirst + ",tokenauth=true"},
 		"no password":      {"n,,n=bob,r=x"},
+		"not ASCII":        {"n,,n=Zoë,r=x"},
+		"malformed or":     {"n,,n=a=b,r=x"},
 	} {
 		s := newSession()
 		_, err := logIn(s, known, now, SCRAMSHA256, messages...)

@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
@@ -27,6 +28,16 @@ var (
 	errMalformedSCRAM = errors.New("the SCRAM message is malformed")
 	unescapeName      = strings.NewReplacer("=2C", ",", "=3D", "=")
 )
+
+// firstMessage matches the first messages that Kafka accepts. RFC 5802 allows more, in particular UTF-8.
+var firstMessage = func() *regexp.Regexp {
+	const (
+		name  = `(?:[\x01-\x2b\x2d-\x3c\x3e-\x7f]|=2C|=3D)+`
+		nonce = `[\x21-\x2b\x2d-\x7e]+`
+		value = `[\x01-\x2b\x2d-\x7f]+`
+	)
+	return regexp.MustCompile(`^n,(?:a=` + name + `)?,n=` + name + `,r=` + nonce + `(?:,[A-Za-z]+=` + value + `)*$`)
+}()
 
 func (s *scram) step(message string, users Credentials, _ time.Time) outcome {
 	if s.transcript == "" {
@@ -53,6 +64,9 @@ func (s *scram) first(message string, users Credentials) (string, error) {
 		return "", errMalformedSCRAM
 	}
 	s.user, s.header, s.nonce = unescapeName.Replace(name), message[:len(message)-len(bare)], nonce+s.serverNonce
+	if !firstMessage.MatchString(message) {
+		return "", errors.New("the SCRAM message is malformed or not ASCII; as in Kafka, a user with other characters in the name cannot log in with SCRAM")
+	}
 	if len(fields) == 3 && strings.Contains(","+fields[2], ",tokenauth=true") {
 		return "", errors.New("delegation tokens are not supported")
 	}
