@@ -66,7 +66,10 @@ func TestFetchDiverges(t *testing.T) {
 		req := fetchRequest(12, topic, 0)
 		req.MaxWaitMillis = 5000
 		p := &req.Topics[0].Partitions[0]
-		p.FetchOffset, p.LastFetchedEpoch = 2, epoch+3
+		p.FetchOffset, p.LastFetchedEpoch = 2, epoch+1
+		require.Equal(t, kerr.OffsetOutOfRange.Code, onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, c.client(1), req)).ErrorCode,
+			"the leader does not know where a newer epoch ends")
+		p.FetchOffset, p.LastFetchedEpoch = 3, epoch
 		a := onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, c.client(1), req))
 		require.Zero(t, a.ErrorCode)
 		require.Equal(t, epoch, a.DivergingEpoch.Epoch)

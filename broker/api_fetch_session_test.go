@@ -190,7 +190,7 @@ func TestFetchSession_ResendsHighWatermarkAfterDivergence(t *testing.T) {
 		mustProduce(t, c.client(1), "orders", "x")
 		ahead := fetchRequest(13, topic, 0)
 		ahead.SessionEpoch = 0
-		ahead.Topics[0].Partitions[0].FetchOffset, ahead.Topics[0].Partitions[0].LastFetchedEpoch = 1, 7
+		ahead.Topics[0].Partitions[0].FetchOffset, ahead.Topics[0].Partitions[0].LastFetchedEpoch = 2, 0
 		diverging := mustRequest[*kmsg.FetchResponse](t, c.client(1), ahead)
 		require.EqualValues(t, 1, onlyFetchPartition(t, diverging).DivergingEpoch.EndOffset)
 

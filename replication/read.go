@@ -60,7 +60,7 @@ type ReadResult struct {
 //     read as a follower.
 //   - ErrFencedLeaderEpoch, ErrUnknownLeaderEpoch: the reader's leader epoch is older, or newer, than this
 //     broker's.
-//   - ErrOffsetOutOfRange: the offset is below the log's start, or (consumers) above its end.
+//   - ErrOffsetOutOfRange: the offset is below the log's start, or (consumers) above its end or of a newer epoch.
 func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
 	as, err := r.readRoleFor(&req)
 	if err != nil {
@@ -69,7 +69,13 @@ func (r *Replica) Read(buf []byte, req ReadRequest, now time.Time) ReadResult {
 	log, epoch, hw := r.cfg.Log, as.epoch, as.hw
 	res := ReadResult{Records: buf, HighWatermark: hw, LogStartOffset: log.LogStartOffset(), LogEndOffset: log.LogEndOffset()}
 	res.LastStableOffset = log.LastStableOffset(hw)
-	if as.role == Leading { // a follower cannot tell a reader that diverges from one that is ahead
+	if as.role == Leading && req.Follower == Consumer && req.LastFetchedEpoch > epoch {
+		return failedRead(buf, fmt.Errorf("%s: the last fetched epoch %d is newer than the leader epoch %d: %w",
+			r, req.LastFetchedEpoch, epoch, metadata.ErrOffsetOutOfRange))
+	}
+	// A follower cannot tell a reader that diverges from one that is ahead. As in Kafka, a consumer before the log start
+	// offset is out of range, whether or not it diverges.
+	if as.role == Leading && (req.Follower != Consumer || req.Offset >= res.LogStartOffset) {
 		res.Diverging = r.divergence(req)
 	}
 	if res.Diverging != nil {
