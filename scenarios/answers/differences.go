@@ -34,11 +34,8 @@ var differences = map[string]string{
 	"a static consumer joins again with its member id": "brokersim accepts it, because a join that was relayed to the coordinator can be retried; Kafka responds with UNRELEASED_INSTANCE_ID",
 
 	// Share groups
-	"ShareAcknowledge closes a session and releases the rest":     "brokersim joins adjacent ranges of acquired records with the same delivery count; Kafka lists them as they were first fetched",
-	"BatchSize divides the acquired records":                      "brokersim ignores BatchSize, and returns the same records as one range",
 	"ShareFetch of a group that does not exist":                   "brokersim creates the state of the share partition at the first fetch; Kafka responds with UNKNOWN_SERVER_ERROR",
-	"records that fail repeatedly are delivered in smaller parts": "brokersim delivers the first half for the last time before the second half for the fourth time; Kafka has the other order",
-	"a share group with read_committed":                           "brokersim leaves out transaction markers; Kafka lets the member acquire them",
+	"records that fail repeatedly are delivered in smaller parts": "after a session is closed, brokersim delivers its released records first; the recorded Kafka delivered later ones first, probably while it stored the release",
 	"DescribeShareGroupOffsets while records are acquired":        "brokersim reports the start offset from the first fetch on; Kafka from the first acknowledgement on",
 	"DescribeShareGroupOffsets after an accept at the start":      "brokersim reports the new start offset; Kafka reports the one from before the last acknowledgement",
 	"ShareFetch after AlterShareGroupOffsets":                     "brokersim delivers from the new start offset; Kafka's leader continues with the state that it had before",

@@ -1,8 +1,8 @@
 package share
 
 // ShareFetch (key 78), versions 1 and 2: acknowledges records, and locks and returns others. Version 2 adds the renewal
-// of locks (KIP-1222) and a strict limit on the number of records (KIP-1206). BatchSize is ignored: it tells Kafka
-// in which units to track records, and here neighbours with the same state are always tracked together.
+// of locks (KIP-1222) and a strict limit on the number of records (KIP-1206). BatchSize has an effect only
+// with Strict: it tells Kafka in which units to track records.
 
 import (
 	"context"
@@ -23,6 +23,10 @@ import (
 // maxFetchWait bounds how long a fetch may ask to wait, as for Fetch.
 const maxFetchWait = 5 * time.Minute
 
+// closingGrace is how long a new session waits for room, because the broker may not have noticed yet that a connection
+// has ended.
+const closingGrace = 100 * time.Millisecond
+
 // The values of ShareAcquireMode.
 const (
 	batchOptimized = 0
@@ -37,6 +41,11 @@ func (s *Server) Fetch(ctx context.Context, r *wire.Request, req *kmsg.ShareFetc
 	resp := req.ResponseKind().(*kmsg.ShareFetchResponse)
 	acks, maxWait := acknowledgementsOf(req), min(time.Duration(req.MaxWaitMillis)*time.Millisecond, maxFetchWait)
 	f, err := s.beginFetch(ctx, r, req, acks)
+	grace := min(maxWait, closingGrace)
+	if errors.Is(err, metadata.ErrShareSessionLimitReached) && clock.Sleep(ctx, grace) == nil && s.cfg.Gate.Pass() == nil {
+		maxWait -= grace
+		f, err = s.beginFetch(ctx, r, req, acks)
+	}
 	if err != nil {
 		if errors.Is(err, metadata.ErrShareSessionLimitReached) {
 			_ = clock.Sleep(ctx, maxWait) // as in Kafka, because clients retry at once
@@ -149,7 +158,9 @@ func (s *Server) beginFetch(conn context.Context, r *wire.Request, req *kmsg.Sha
 	return &shareFetch{
 		server: s, session: ses, generation: ses.generation, full: req.ShareSessionEpoch == openEpoch,
 		maxBytes: min(max(0, int(req.MaxBytes)), s.cfg.Config().FetchMaxBytes),
-		demand:   sharepartition.Demand{Member: key.member, Left: int64(req.MaxRecords), Strict: req.ShareAcquireMode == recordLimit},
+		demand: sharepartition.Demand{
+			Member: key.member, Left: int64(req.MaxRecords), Strict: req.ShareAcquireMode == recordLimit, BatchSize: int64(req.BatchSize),
+		},
 	}, nil
 }
 

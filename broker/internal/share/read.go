@@ -135,6 +135,10 @@ func (f *shareFetch) acquire(ctx context.Context, w *watcher, res *result) {
 		if p.bytesPerRecord > 0 { // Read little more than the records that are wanted.
 			size = max(minReadBytes, p.bytesPerRecord*(f.demand.Left+f.demand.Left/4))
 		}
+		strict := f.server.cfg.Config().Strict
+		if strict { // A unit may have more records than are wanted.
+			size = max(size, firstReadBytes)
+		}
 		before := len(f.buffer)
 		read := p.read(f.buffer, from, int(min(size, int64(f.maxBytes-before))), committed)
 		if errors.Is(read.Err, metadata.ErrOffsetOutOfRange) { // The log start has just moved.
@@ -144,7 +148,7 @@ func (f *shareFetch) acquire(ctx context.Context, w *watcher, res *result) {
 		if res.err = read.Err; len(read.Records) <= before || before > 0 && len(read.Records) > f.maxBytes {
 			return
 		}
-		batches := batchesOf(read.Records[before:], read.Aborted)
+		batches := batchesOf(read.Records[before:], read.Aborted, strict)
 		p.bytesPerRecord = int64(len(read.Records)-before)/(batches[len(batches)-1].Last-batches[0].First+1) + 1
 		res.acquired, skipped = w.acquire(&f.demand, from, batches, read.HighWatermark)
 		res.records = keepBatches(read.Records[before:], res.acquired)
@@ -164,9 +168,11 @@ func (p *partition) read(buf []byte, from int64, maxBytes int, committed bool) r
 	return res
 }
 
-func batchesOf(records []byte, aborted []logs.AbortedTransaction) (batches []sharepartition.Batch) {
+// batchesOf describes the batches of a read. With withMarkers, members acquire transaction markers, as in Kafka, and
+// must acknowledge them as gaps.
+func batchesOf(records []byte, aborted []logs.AbortedTransaction, withMarkers bool) (batches []sharepartition.Batch) {
 	for b := range record.Batches(records) {
-		skip := b.Control() || b.Transactional() && slices.ContainsFunc(aborted, func(a logs.AbortedTransaction) bool {
+		skip := b.Control() && !withMarkers || b.Transactional() && slices.ContainsFunc(aborted, func(a logs.AbortedTransaction) bool {
 			return a.ProducerID == b.ProducerID() && a.FirstOffset <= b.BaseOffset() && b.BaseOffset() < a.Marker
 		})
 		batches = append(batches, sharepartition.Batch{First: b.BaseOffset(), Last: b.LastOffset(), Skip: skip || b.Count() == 0})

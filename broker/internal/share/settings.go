@@ -29,7 +29,7 @@ func (s *Server) settingsOf(im *metadata.Image, group string) settings {
 	return settings{
 		Config: sharepartition.Config{
 			LockDuration: c.LockDuration, DeliveryLimit: int16(c.DeliveryLimit), MaxInFlight: int64(min(c.MaxLocks, maxInFlight)),
-			Renew: c.Renew, DeadLetters: c.DeadLetterTopic != "" && im.ShareVersion() >= levelDeadLetters,
+			Renew: c.Renew, DeadLetters: c.DeadLetterTopic != "" && im.ShareVersion() >= levelDeadLetters, InUnits: s.cfg.Config().Strict,
 		},
 		image: im, reset: c.OffsetReset, readCommitted: c.ReadCommitted, deadLetterTopic: c.DeadLetterTopic, deadLetterCopy: c.DeadLetterCopy,
 	}

@@ -10,7 +10,7 @@ import (
 // A Batch is a batch that was read from the log.
 type Batch struct {
 	First, Last int64
-	Skip        bool // a control batch, or an aborted one in a read_committed group
+	Skip        bool // it has no records for members, for example because it was aborted and the group is read_committed
 }
 
 // A Demand is what one ShareFetch request asks for. The same Demand is passed to each of its partitions.
@@ -19,6 +19,8 @@ type Demand struct {
 	Left   int64 // how many more records the response may have
 	Strict bool  // Left must not be exceeded to keep a batch whole (KIP-1206)
 	Taken  int64 // how many records the response has
+
+	BatchSize int64 // with Config.InUnits, a unit of new records ends with the batch that gives it this many
 }
 
 // maxOfOneBatch is how many records of one batch are put in flight at once. It bounds the size of the stored state.
@@ -56,6 +58,10 @@ func (p *Partition) acquirable(s *span) bool {
 // offset that Next has returned. Offsets that are missing in it were removed by compaction, and are archived.
 func (p *Partition) Acquire(d *Demand, from int64, batches []Batch, now time.Time) (acquired []Range) {
 	deadline := now.Add(p.Config.LockDuration)
+	if p.Config.InUnits {
+		acquired = p.acquireUnits(d, from, batches, deadline)
+	}
+	ownUnits := len(p.units)
 	for _, b := range batches {
 		if d.Left <= 0 {
 			break
@@ -76,6 +82,9 @@ func (p *Partition) Acquire(d *Demand, from int64, batches []Batch, now time.Tim
 		most := int64(maxOfOneBatch)
 		if d.Strict {
 			most = min(room, d.Left)
+		}
+		if p.Config.InUnits {
+			p.addToUnit(d, b, ownUnits)
 		}
 		p.extendTo(min(from, p.end+most))
 		acquired = p.lock(d, &p.spans[len(p.spans)-1], deadline, acquired)
@@ -132,7 +141,7 @@ func (p *Partition) acquireInFlight(d *Demand, first, last int64, deadline time.
 // up the attempts of its neighbours (KAFKA-17541).
 func (p *Partition) suspects(r Range) (most int64, suspect bool) {
 	limit := p.Config.DeliveryLimit
-	switch often := max(2, (limit+1)/2); {
+	switch often := p.failedOften(); {
 	case r.Deliveries < often || !guard.LastAttemptAlone.Holds():
 		return r.Len(), false
 	case r.Deliveries >= limit-1:
@@ -142,10 +151,16 @@ func (p *Partition) suspects(r Range) (most int64, suspect bool) {
 	}
 }
 
+// failedOften returns the delivery count from which a record is suspect.
+func (p *Partition) failedOften() int16 { return max(2, (p.Config.DeliveryLimit+1)/2) }
+
 func (p *Partition) lock(d *Demand, s *span, deadline time.Time, acquired []Range) []Range {
 	s.State, s.member, s.deadline, s.change = Acquired, d.Member, deadline, 0
 	s.Deliveries = min(s.Deliveries, math.MaxInt16-1) + 1
 	d.Left, d.Taken = d.Left-s.Len(), d.Taken+s.Len()
 	p.report(s, Delivered)
+	if p.beginsUnit(s.First) {
+		return append(acquired, s.Range)
+	}
 	return appendRange(acquired, s.Range)
 }

@@ -15,6 +15,7 @@ type Config struct {
 	MaxInFlight   int64 // from the start offset, or a later log start offset, to the last record fetched, final records in between included
 	Renew         bool  // members may renew locks
 	DeadLetters   bool  // the group has a dead-letter topic
+	InUnits       bool  // records are delivered in the same units as in Kafka; see units.go. It must not change.
 }
 
 // A Cause is the reason for a Transition.
@@ -57,6 +58,7 @@ type Partition struct {
 	start, end  int64  // end is the offset after the last record fetched
 	logStart    int64  // as TrimTo was told last
 	spans       []span // cover the offsets from start to end without holes
+	units       []unit // ascending; the last one may reach beyond end
 	changes     uint64 // the number of the newest change
 	stored      uint64 // the number of the newest change that is stored
 	trimmed     uint64 // the number of the newest change by TrimTo
@@ -71,6 +73,9 @@ func New(s State) *Partition {
 		p.spans, p.end = append(p.spans, span{Range: r}), r.Last+1
 	}
 	p.Stored(0)
+	for _, s := range p.spans {
+		p.units = append(p.units, unit{s.First, s.Last})
+	}
 	return p
 }
 

@@ -33,7 +33,7 @@ var members = []string{"ann", "bob", "cay"}
 func newRandomRun(seed uint64) *randomRun {
 	r := &randomRun{rng: rand.New(rand.NewPCG(seed, 0)), got: map[string][]Range{}}
 	r.Partition, r.now = New(State{}), time.Unix(0, 0)
-	r.Config = Config{10 * time.Second, int16(2 + r.rng.IntN(5)), 5 + r.rng.Int64N(30), true, r.rng.IntN(2) == 0}
+	r.Config = Config{10 * time.Second, int16(2 + r.rng.IntN(5)), 5 + r.rng.Int64N(30), true, r.rng.IntN(2) == 0, seed%3 == 2}
 	for at := int64(0); at < 100; {
 		b := Batch{First: at + r.rng.Int64N(4)/3*5, Skip: r.rng.IntN(8) == 0}
 		b.Last = b.First + r.rng.Int64N(8)
@@ -58,7 +58,7 @@ func (r *randomRun) flush() {
 }
 
 func (r *randomRun) take(member string, left int64, strict bool) []Range {
-	d := &Demand{Member: member, Left: left, Strict: strict}
+	d := &Demand{Member: member, Left: left, Strict: strict, BatchSize: 6}
 	got := r.fetch(d)
 	r.taken, r.got[member] = d.Taken, append(r.got[member], got...)
 	r.flush()

@@ -14,8 +14,8 @@ import (
 // The files in testdata are data-driven tests of one share partition. Run the test with -rewrite to write the outcomes
 // again, then read the difference: the outcomes are the specification.
 //
-//	partition log=(0-2,3-3x) [limit=5] [in-flight=100] [dead-letters]   the batches of the log; x marks one to skip
-//	fetch ann [max=2] [strict]
+//	partition log=(0-2,3-3x) [limit=5] [in-flight=100] [dead-letters] [units]   the batches of the log; x marks one to skip
+//	fetch ann [max=2] [strict] [batch=500]
 //	ack ann 0-1=accept 2-3=(release,reject)
 //	close ann | sleep 30s | trim 4 | dead-letters                        a lock lasts 30s
 //	store                                                               the share coordinator stores all changes
@@ -51,13 +51,13 @@ func (h *harness) run(t *testing.T, d *datadriven.TestData) string {
 	switch d.Cmd {
 	case "partition":
 		*h = harness{Partition: New(State{}), now: time.Unix(0, 0)}
-		h.Config = Config{30 * time.Second, int16(number("limit", 5)), number("in-flight", 100), true, d.HasArg("dead-letters")}
+		h.Config = Config{30 * time.Second, int16(number("limit", 5)), number("in-flight", 100), true, d.HasArg("dead-letters"), d.HasArg("units")}
 		for _, b := range d.CmdArgs[0].Vals {
 			first, last := parseRange(t, b)
 			h.log = append(h.log, Batch{first, last, strings.HasSuffix(b, "x")})
 		}
 	case "fetch":
-		return "got " + format(h.fetch(&Demand{Member: arg, Left: number("max", 100), Strict: d.HasArg("strict")}))
+		return "got " + format(h.fetch(&Demand{Member: arg, Left: number("max", 100), Strict: d.HasArg("strict"), BatchSize: number("batch", 500)}))
 	case "ack":
 		return h.ack(t, arg, d.CmdArgs[1:])
 	case "close":
