@@ -192,7 +192,11 @@ func (c *config) resolve() (*metadata.BrokerConfig, error) {
 	if len(errs) > 0 {
 		return nil, errors.Join(errs...)
 	}
-	resolved, err := metadata.NewBrokerConfig(kv)
+	newConfig := metadata.NewBrokerConfig
+	if c.kafkaTimings {
+		newConfig = metadata.NewKafkaTimedConfig
+	}
+	resolved, err := newConfig(kv)
 	if err != nil {
 		return nil, fmt.Errorf("BrokerConfig: %w", err)
 	}
@@ -303,28 +307,36 @@ func (t topic) check(brokers int) error {
 }
 
 func (c *config) brokerConfigs() (map[string]string, []error) {
-	kv := map[string]string{}
-	if c.kafkaTimings {
-		maps.Copy(kv, metadata.KafkaTimings())
-	}
-	given, err := parseKeyValues(c.brokerSettings)
+	kv, err := parseKeyValues(c.brokerSettings)
 	if err != nil {
 		return nil, []error{fmt.Errorf("BrokerConfig: %w", err)}
 	}
-	maps.Copy(kv, given)
 	var errs []error
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		if err := metadata.ValidateBrokerConfig(name, given[name]); err != nil {
+	for _, name := range slices.Sorted(maps.Keys(kv)) {
+		if c.skipsUnknown(name) {
+			delete(kv, name)
+		} else if err := metadata.ValidateBrokerConfig(name, kv[name]); err != nil {
 			errs = append(errs, fmt.Errorf("BrokerConfig: %w", err))
 		}
 	}
+	// Without a persister, Kafka stores no share state, so its share groups work with any number of brokers.
+	const stateReplicas = "share.coordinator.state.topic.replication.factor"
+	if persister, set := kv["group.share.persister.class.name"]; set && persister == "" && kv[stateReplicas] == "" {
+		kv[stateReplicas] = fmt.Sprint(min(3, max(1, c.brokers)))
+	}
 	return kv, errs
+}
+
+// skipsUnknown reports whether a broker config is unknown, and the cluster starts all the same, as Kafka does.
+func (c *config) skipsUnknown(name string) bool {
+	_, known := metadata.LookupConfig(metadata.BrokerScope, name)
+	return c.strict && !known
 }
 
 // ignoredConfigs returns an event for each broker config of the options that has no effect.
 func (c *config) ignoredConfigs() []Event {
 	given, _ := parseKeyValues(c.brokerSettings) // resolve has checked them
-	maps.DeleteFunc(given, func(name, _ string) bool { return c.security.uses(name) })
+	maps.DeleteFunc(given, func(name, _ string) bool { return c.security.uses(name) || c.skipsUnknown(name) })
 	listeners, _ := c.securedListeners()
 	for name, l := range listeners {
 		maps.DeleteFunc(given, func(config, _ string) bool { return l.Reads(config, name) })
@@ -334,7 +346,7 @@ func (c *config) ignoredConfigs() []Event {
 
 // Warnings returns a sentence for each difference between the options and the cluster that New has resumed from a
 // [DataDir], such as a [User] of an earlier start who can still log in, and for each value of a [BrokerConfig] that is
-// ignored because Kafka would not start with it. The [Logger] gets them too.
+// ignored because Kafka would not start with it or, with [Strict], because it is unknown. The [Logger] gets them too.
 func (c *Cluster) Warnings() []string {
 	if all := c.warnings.Load(); all != nil {
 		return slices.Clone(*all)
@@ -350,7 +362,7 @@ func (c *Cluster) warn(format string, args ...any) {
 }
 
 // warnOfIgnoredValues warns of the broker configs with which Kafka would not start. Earlier releases started with them,
-// so they are no errors.
+// so they are no errors. It also warns of the unknown configs that Strict skips.
 func (c *Cluster) warnOfIgnoredValues() {
 	if c.configs.MaxConnectionsPerIP == 0 && len(c.configs.MaxConnectionsByIP) == 0 {
 		c.warn("max.connections.per.ip=0 is ignored, because max.connections.per.ip.overrides names no IP address")
@@ -359,6 +371,11 @@ func (c *Cluster) warnOfIgnoredValues() {
 	given, _ := parseKeyValues(c.cfg.brokerSettings) // resolve has checked them
 	if list, ok := given[protocols]; ok && !strings.Contains(list, "classic") {
 		c.warn("%s=%q lacks classic, without which Kafka does not start; that protocol stays on", protocols, list)
+	}
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if c.cfg.skipsUnknown(name) {
+			c.warn("a broker config is ignored, as in Kafka: %v", metadata.ValidateBrokerConfig(name, ""))
+		}
 	}
 	if c.security != nil {
 		for _, text := range c.security.config.Warnings {

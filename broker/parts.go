@@ -59,6 +59,7 @@ func (b *Broker) connectParts() {
 	b.groups = groups.New(b.ctx, groups.Config{
 		Broker: host, Relays: relays, Beats: beats, LeaseEnd: heartbeats.lease.end,
 		Forward: b.forward, Admit: b.transactions.AdmitOne, Guarded: b.runRecovering, DeleteShareState: b.shares.DeleteState,
+		CreateShareState: b.shares.State.Begin, CountShareState: b.shares.State.Count,
 	})
 	b.apis = b.apiTable()
 

@@ -1,6 +1,7 @@
 package consumergroup
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -72,7 +73,11 @@ func (g *classicGroup) remove(why Reason, gone ...*member) {
 // failMemberRequests responds to a member's waiting requests with err.
 func (g *classicGroup) failMemberRequests(m *member, err error) {
 	if m.join != 0 {
-		g.respond(m.join, err, JoinReply{})
+		var reply JoinReply
+		if errors.Is(err, metadata.ErrFencedInstanceID) { // As in Kafka, a member that was removed gets no id.
+			reply.MemberID = m.ID
+		}
+		g.respond(m.join, err, reply)
 		m.join = 0
 	}
 	if m.sync != 0 {

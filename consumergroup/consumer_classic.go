@@ -2,6 +2,7 @@ package consumergroup
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -40,11 +41,11 @@ func (g *consumerGroup) joinClassic(r Join) {
 		topics, err = g.topicsWith(at, m)
 	}
 	switch {
-	case err != nil:
-		g.respond(r.Token, err, JoinReply{MemberID: r.MemberID})
+	case errors.Is(err, metadata.ErrMemberIDRequired):
+		g.respond(r.Token, err, JoinReply{MemberID: r.NewMemberID})
 		return
-	case at < 0 && r.MemberID == "" && r.Instance == "" && r.IDRequired:
-		g.respond(r.Token, metadata.ErrMemberIDRequired, JoinReply{MemberID: m.ID})
+	case err != nil:
+		g.respond(r.Token, err, g.rejectedJoin(r))
 		return
 	}
 	at = g.advanceAndTime(at, m, topics, owned, m.ServerSide.Epoch, r.Sequence)
@@ -60,6 +61,15 @@ func (g *consumerGroup) joinClassic(r Join) {
 	g.respond(r.Token, nil, reply)
 }
 
+// rejectedJoin returns the reply that goes with an error. As in Kafka, it has the member id only if the session timeout
+// is invalid.
+func (g *consumerGroup) rejectedJoin(r Join) JoinReply {
+	if g.checkJoinLimits(r) != nil {
+		return JoinReply{MemberID: r.MemberID}
+	}
+	return JoinReply{}
+}
+
 // admitClassic checks a Join. It returns the index of the member that it comes from or replaces, -1 for a new one, and
 // the member as the Join describes it.
 func (g *consumerGroup) admitClassic(r Join) (at int, m Member, owned reportedPartitions, err error) {
@@ -72,6 +82,9 @@ func (g *consumerGroup) admitClassic(r Join) (at int, m Member, owned reportedPa
 	}
 	if err := cmp.Or(g.checkJoinLimits(r), g.checkClassicProtocols(r), g.checkRoom(at, g.cluster.Config)); err != nil {
 		return at, m, nil, err
+	}
+	if at < 0 && r.MemberID == "" && r.Instance == "" && r.IDRequired {
+		return at, m, nil, metadata.ErrMemberIDRequired
 	}
 	if r.Instance != "" && r.MemberID != "" {
 		if err := checkMember(g, r.MemberID, r.Instance); err != nil {

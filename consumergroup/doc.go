@@ -117,7 +117,8 @@
 //   - If a member sends a Join or Sync again while the earlier one still waits, the earlier one gets
 //     REBALANCE_IN_PROGRESS; Kafka drops it.
 //   - A rejected join does not create the group.
-//   - A changed topic raises the group epoch at once; Kafka waits for the next heartbeat.
+//   - A changed topic raises the group epoch at once, and a member gets its partitions in the first response. Kafka is
+//     later, and so is a strict group (server_strict.go).
 //   - A static member may join again under its own member id, because a relayed join can be executed twice.
 //   - No timeout runs while a proposal is in flight (rule 4).
 //

@@ -55,6 +55,10 @@ type serverGroup struct {
 	topicsVersion int64             // the TopicsVersion at which the subscriptions were resolved; -1 if they were not
 	topicsAt      patterns.Position // the position of Cluster.Topics at that version
 	tooLarge      error             // if not nil, the topics have outgrown the group, and no target can be stored
+
+	// Only a strict group uses these; see server_strict.go.
+	refreshed   patternRefresh
+	initialized map[metadata.UUID]int32 // from the newest heartbeat
 }
 
 // A session is what the coordinator remembers of a member's requests.
@@ -88,7 +92,7 @@ func (s *serverGroup) change(r serverRecord) {
 
 // followTopics raises the group epoch if the subscribed topics have changed in the cluster.
 func (s *serverGroup) followTopics() {
-	if s.topicsVersion == s.cluster.TopicsVersion {
+	if s.topicsVersion == s.cluster.TopicsVersion || s.strict() {
 		return
 	}
 	affected := s.topicsVersion < 0 || s.tooLarge != nil || s.cluster.affects(s.Metadata, s.topicsAt)
@@ -115,7 +119,7 @@ func (s *serverGroup) raiseEpoch(why Reason, member string, topics subscribedTop
 // Kafka, only a member's request triggers it.
 func (s *serverGroup) assignIfDue() {
 	if s.Generation > s.AssignmentEpoch && (s.assignedAt.IsZero() || s.now.Sub(s.assignedAt) >= membershipConfig(s.Type, s.cluster.Config).AssignmentInterval) {
-		s.change(s.assign(s.PreferredAssignor(s.cluster.Config)))
+		s.change(s.assign())
 		s.assignedAt = s.now
 	}
 }
@@ -146,9 +150,17 @@ func withoutMembers[T any](list []T, members []Member, ids []string) []T {
 
 // raiseEpochAfterRemoval starts the next group epoch, with the topics of the remaining members.
 func (s *serverGroup) raiseEpochAfterRemoval(why Reason, member string) {
-	topics := s.resolveAllowed(s.Members, s.topics)
-	if s.tooLarge != nil { // The remaining members may fit, or they are still rejected.
+	var topics subscribedTopics
+	switch {
+	case s.strict():
+		s.forgetUnusedPatterns()
+		if topics = s.resolveWithoutMatching(s.Members); checkServerSize(s.Type, s.Members, topics) != nil {
+			topics = s.topics
+		}
+	case s.tooLarge != nil: // The remaining members may fit, or they are still rejected.
 		topics, s.topicsVersion = s.topics, -1
+	default:
+		topics = s.resolveAllowed(s.Members, s.topics)
 	}
 	s.raiseEpoch(why, member, topics)
 	if len(s.Members) == 0 { // The next member need not wait for the assignment interval (KAFKA-20442).

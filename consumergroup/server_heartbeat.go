@@ -32,6 +32,9 @@ type MemberHeartbeat struct {
 	// waiting for the result. Age is as in a Heartbeat.
 	RenewOnly bool
 	Age       time.Duration
+	// Initialized says, by topic, how many of the first partitions have state in the share coordinators. The group
+	// coordinator sets it for a strict share group.
+	Initialized map[metadata.UUID]int32
 }
 
 func (r MemberHeartbeat) token() Token { return r.Token }
@@ -49,7 +52,9 @@ func (g *Group) memberHeartbeat(r MemberHeartbeat) error {
 	}
 	switch {
 	case r.RenewOnly:
-		s.renew(at, r.Age)
+		if s.renew(at, r.Age); s.strict() {
+			s.refreshPatterns()
+		}
 		return nil
 	case s.overtaken(at, r.Sequence):
 		return fmt.Errorf("a newer request of %q was handled: %w", r.MemberID, metadata.ErrCoordinatorLoadInProgress)
@@ -68,7 +73,9 @@ func (g *Group) memberHeartbeat(r MemberHeartbeat) error {
 	if p != g.current {
 		g.upgrade(p)
 	}
-	p.admit(at, m, topics, r)
+	if p.admit(at, m, topics, r); s.strict() {
+		s.refreshPatterns()
+	}
 	return nil
 }
 
@@ -177,12 +184,21 @@ func (r MemberHeartbeat) update(m Member, config metadata.MembershipConfig) Memb
 
 // topicsWith returns the group's topics with m as the member at an index, or an error if the group would be too large.
 func (s *serverGroup) topicsWith(at int, m Member) (subscribedTopics, error) {
-	if at >= 0 && sameSubscription(s.Members[at].ServerSide, m.ServerSide) && m.serverSize() <= s.Members[at].serverSize() {
+	unchanged := at >= 0 && sameSubscription(s.Members[at].ServerSide, m.ServerSide) && m.serverSize() <= s.Members[at].serverSize()
+	if unchanged && !s.strict() {
 		return s.topics, s.tooLarge
 	}
 	members := slices.Concat(s.Members, []Member{m})
 	if at >= 0 {
 		members = slices.Delete(members, at, at+1)
+	}
+	if s.strict() {
+		topics := s.resolveWithoutMatching(members)
+		err := checkServerSize(s.Type, members, topics)
+		if err != nil && unchanged { // The topics have outgrown the group, whose members keep what they have.
+			return s.topics, nil
+		}
+		return topics, err
 	}
 	known := s.topics
 	if s.tooLarge != nil {
@@ -202,12 +218,17 @@ func (s *serverGroup) advance(at int, m Member, topics subscribedTopics, owned r
 	}
 	s.store(&old, m)
 	s.tooLarge = nil
-	switch {
-	case old.ID == "":
+	if old.ServerSide.Regex != m.ServerSide.Regex {
+		s.forgetUnusedPatterns()
+	}
+	switch needsTarget := !s.subscribesToNothingYet(&old, &m); {
+	case old.ID == "" && needsTarget:
 		s.raiseEpoch(ReasonNewMember, m.ID, topics)
-	case !sameSubscription(old.ServerSide, m.ServerSide), !topics.equal(s.topics),
+	case !sameSubscription(old.ServerSide, m.ServerSide) && needsTarget,
 		!m.isClassic() && old.ServerSide.Assignor != m.ServerSide.Assignor && assignor != s.PreferredAssignor(s.cluster.Config):
 		s.raiseEpoch(ReasonSubscriptionChanged, m.ID, topics)
+	case !topics.equal(s.topics), s.awaitsInitialized():
+		s.raiseEpoch(ReasonTopicsChanged, "", topics)
 	}
 	s.assignIfDue()
 

@@ -36,6 +36,7 @@ type oldCommit struct {
 func runRandom(t *testing.T, seed uint64) error {
 	r := &randomRun{rig: newRig(t), rng: rand.New(rand.NewPCG(seed, 848)), epochs: map[string]int32{}, owners: map[metadata.TopicIDPartition][]string{}}
 	r.config.Consumer.AssignmentInterval = time.Duration(seed%2) * time.Second
+	r.config.Strict = seed%3 == 2
 	for step := range 300 {
 		r.step(step)
 		if err := r.check(); err != nil {

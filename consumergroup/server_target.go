@@ -28,8 +28,9 @@ func (md *Metadata) PreferredAssignor(config metadata.GroupConfig) string {
 	return slices.MaxFunc(config.Consumer.Assignors, func(a, b string) int { return votes(a) - votes(b) })
 }
 
-// assign computes the target for the current group epoch with the named assignor.
-func (md *Metadata) assign(name string) TargetAssigned {
+// assign computes the target for the current group epoch.
+func (s *serverGroup) assign() TargetAssigned {
+	md, name := s.Metadata, s.PreferredAssignor(s.cluster.Config)
 	order := make([]int, len(md.Members)) // the indexes of the members, in the order in which the assignor gets them
 	for i := range order {
 		order[i] = i
@@ -41,12 +42,13 @@ func (md *Metadata) assign(name string) TargetAssigned {
 	for i, at := range order {
 		members[i] = md.topics.assignorMember(md.Members[at].ServerSide)
 	}
-	counts := make([]int32, len(md.topics.existing))
-	for i, t := range md.topics.existing {
-		counts[i] = t.partitions
+	counts, _ := s.assignable()
+	assign := assignor.ByName[name]
+	if name == "uniform" && s.strict() {
+		assign = assignor.KafkaUniform
 	}
 	targets := make([][]Partition, len(order))
-	for i, target := range assignor.ByName[name](counts, members) {
+	for i, target := range assign(counts, members) {
 		for _, p := range target {
 			t := md.topics.existing[p.Topic]
 			targets[order[i]] = append(targets[order[i]], Partition{TopicIDPartition: metadata.TopicIDPartition{Topic: t.id, Partition: p.Number}, Name: t.name})

@@ -73,14 +73,21 @@ func (s subscribedTopics) includes(m *ServerSideMember, p Partition) bool {
 
 // resolveTopics looks up the subscriptions of members in the cluster. It reuses the matches in known, which must come
 // from an image with the same topics.
-func (c *Cluster) resolveTopics(members []Member, known subscribedTopics) (s subscribedTopics) {
-	names, regexes := map[string]bool{}, map[string]bool{}
+func (c *Cluster) resolveTopics(members []Member, known subscribedTopics) subscribedTopics {
+	return c.resolveWith(members, func(regex string) []string {
+		if topics, ok := known.matching(regex); ok {
+			return topics
+		}
+		return c.topics().Matching(regex)
+	})
+}
+
+// namedTopics returns the topics that members subscribe to by name.
+func namedTopics(members []Member) map[string]bool {
+	names := map[string]bool{}
 	var previous []string
 	for i := range members {
 		m := members[i].ServerSide
-		if m.Regex != "" {
-			regexes[m.Regex] = true
-		}
 		if !slices.Equal(m.Topics, previous) { // Most members subscribe alike.
 			for _, name := range m.Topics {
 				names[name] = true
@@ -88,11 +95,19 @@ func (c *Cluster) resolveTopics(members []Member, known subscribedTopics) (s sub
 		}
 		previous = m.Topics
 	}
-	for _, regex := range slices.Sorted(maps.Keys(regexes)) {
-		topics, ok := known.matching(regex)
-		if !ok {
-			topics = c.topics().Matching(regex)
+	return names
+}
+
+// resolveWith looks up the subscriptions of members. matching returns the topics of a regular expression.
+func (c *Cluster) resolveWith(members []Member, matching func(regex string) []string) (s subscribedTopics) {
+	names, regexes := namedTopics(members), map[string]bool{}
+	for i := range members {
+		if regex := members[i].ServerSide.Regex; regex != "" {
+			regexes[regex] = true
 		}
+	}
+	for _, regex := range slices.Sorted(maps.Keys(regexes)) {
+		topics := matching(regex)
 		s.matches = append(s.matches, regexMatches{regex, topics})
 		for _, name := range topics {
 			names[name] = true

@@ -13,6 +13,7 @@ import (
 type shareGroup struct{ serverGroup }
 
 func (g *shareGroup) admit(at int, m Member, topics subscribedTopics, r MemberHeartbeat) {
+	g.initialized = r.Initialized
 	g.advance(at, m, topics, reported(r.Owned), r.Epoch, r.Sequence)
 }
 

@@ -12,16 +12,13 @@ import (
 )
 
 // withInternalSettings fills in the required settings if the requested topic is an internal one. A client that
-// creates such a topic may choose the number of partitions and replicas.
+// creates such a topic may choose the number of partitions and replicas, and configs.
 func (a *activeCoordinator) withInternalSettings(t state.NewTopic) (state.NewTopic, error) {
 	c := a.n.cfg.Broker
 	switch t.Name {
 	case metadata.OffsetsTopic:
-		if len(t.Configs) > 0 {
-			return t, fmt.Errorf("%w: the configs of %s are managed by the cluster", metadata.ErrInvalidConfig, t.Name)
-		}
 		a.fillSize(&t, c.OffsetsPartitions, c.OffsetsReplicationFactor)
-		t.Configs = metadata.OffsetsTopicConfigs()
+		t.Configs = offsetsTopicConfigs(a.n.Image().TopicByName(t.Name), t.Configs)
 	case metadata.TransactionsTopic:
 		replicas := a.fillSize(&t, c.TransactionsPartitions, c.TransactionsReplicationFactor)
 		t.Configs = stateTopicConfigs(c, t.Name, replicas, t.Configs)
@@ -53,6 +50,23 @@ func (a *activeCoordinator) fillSize(t *state.NewTopic, partitions, replicas int
 		t.Partitions = int32(partitions)
 	}
 	return int(t.ReplicationFactor)
+}
+
+// offsetsTopicConfigs returns the configs for a request to create __consumer_offsets. If the topic exists, the request
+// can only replace the configs that an older version has set, so the client's choice must have no effect.
+func offsetsTopicConfigs(existing *metadata.Topic, chosen map[string]string) map[string]string {
+	const unclean = "unclean.leader.election.enable"
+	configs := metadata.OffsetsTopicConfigs()
+	switch {
+	case existing == nil:
+		maps.Copy(configs, chosen)
+	case existing.Configs[unclean] != "false": // Older versions have always set false, so a client has chosen these.
+		maps.Copy(configs, existing.Configs)
+	}
+	if existing == nil && metadata.IsLegacyOffsetsTopicConfig(configs) && configs[unclean] == "false" {
+		configs[unclean] = "False" // The value is the same, but the configs are not taken for those of an older version.
+	}
+	return configs
 }
 
 // stateTopicConfigs returns the configs of __transaction_state or __share_group_state, unless the client that

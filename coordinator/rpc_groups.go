@@ -41,7 +41,7 @@ func (a *activeCoordinator) handleRelayed(ctx context.Context, req *kmsg.Envelop
 		client = *h.ClientID
 	}
 	sender, _ := permit.ClientOf(req)
-	q := relayedRequest{a.groups, ctx, relay, client, sender}
+	q := relayedRequest{a.groups, ctx, relay, client, sender, heartbeat.InitializedOf(req)}
 	inner, offset, err := q.respond(body)
 	if err == nil && (a.ctx.Err() != nil || ctx.Err() != nil) {
 		err = fmt.Errorf("%w: the node lost leadership, or the connection is closing", metadata.ErrNotController)
@@ -62,6 +62,8 @@ type relayedRequest struct {
 	relay  wire.Relay
 	client string
 	sender acl.Client // only in a cluster with an authorizer
+
+	initialized map[metadata.UUID]int32 // only for a heartbeat of a strict share group
 }
 
 // respond converts a Kafka request for the group's state machine, and converts the result to a Kafka response. It
@@ -141,9 +143,7 @@ func (rr relayedRequest) join(req *kmsg.JoinGroupRequest) (kmsg.Response, int64)
 
 // fillJoinResponse fills in a JoinGroup response. Before version 7, a missing protocol is "" instead of null.
 func fillJoinResponse(resp *kmsg.JoinGroupResponse, version int16, r consumergroup.JoinReply, err error) {
-	if r.MemberID != "" || errors.Is(err, metadata.ErrGroupMaxSizeReached) {
-		resp.MemberID = r.MemberID
-	}
+	resp.MemberID = r.MemberID
 	if err != nil {
 		if version < 7 {
 			resp.Protocol = kmsg.StringPtr("")
@@ -190,7 +190,7 @@ func (rr relayedRequest) heartbeat(req *kmsg.HeartbeatRequest) (kmsg.Response, i
 func (rr relayedRequest) memberHeartbeat(req kmsg.Request) (kmsg.Response, int64) {
 	h := heartbeat.Read(req)
 	h.MemberID, h.ClientID, h.ClientHost = cmp.Or(h.MemberID, rr.relay.NewMemberID), rr.client, rr.relay.ClientHost
-	h.Sequence, h.RenewOnly, h.Age = rr.relay.Sequence, rr.relay.RenewOnly, rr.relay.Age
+	h.Sequence, h.RenewOnly, h.Age, h.Initialized = rr.relay.Sequence, rr.relay.RenewOnly, rr.relay.Age, rr.initialized
 	a := rr.dispatch(h.Group, func(t consumergroup.Token) consumergroup.Request {
 		rr.groups.noteSubscriber(h, rr.sender)
 		h.Token = t

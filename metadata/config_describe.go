@@ -68,7 +68,7 @@ func (c *BrokerConfig) synonyms(def *ConfigDef) (places []ConfigSynonym) {
 	if value, ok := c.onAll[def.Name]; ok {
 		places = append(places, def.synonym(value, AllBrokersSource))
 	}
-	if c.given[def.Name] {
+	if c.given[def.Name] && !c.kafkaTimed[def.Name] {
 		places = append(places, def.synonym(c.values[def.Name], StaticSource))
 	}
 	for _, f := range fallbacks {
@@ -77,8 +77,10 @@ func (c *BrokerConfig) synonyms(def *ConfigDef) (places []ConfigSynonym) {
 		}
 	}
 	switch {
-	case def.timing && !c.given[def.Name]: // Scaled and fitTimings change these defaults
+	case def.timing && !c.given[def.Name], c.kafkaTimed[def.Name]: // Scaled and fitTimings change these defaults
 		places = append(places, ConfigSynonym{def.Name, c.values[def.Name], DefaultSource})
+	case !def.null && c.kafkaTimed != nil:
+		places = append(places, ConfigSynonym{def.Name, def.KafkaDefault, DefaultSource})
 	case !def.null:
 		places = append(places, ConfigSynonym{def.Name, def.Default, DefaultSource})
 	}

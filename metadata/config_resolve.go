@@ -155,6 +155,21 @@ func NewBrokerConfig(kv map[string]string) (*BrokerConfig, error) {
 	return c, nil
 }
 
+// NewKafkaTimedConfig is like [NewBrokerConfig], with [KafkaTimings] as the defaults.
+func NewKafkaTimedConfig(kv map[string]string) (*BrokerConfig, error) {
+	all, defaulted := KafkaTimings(), map[string]bool{}
+	for name := range all {
+		_, given := kv[name]
+		defaulted[name] = !given
+	}
+	maps.Copy(all, kv)
+	c, err := NewBrokerConfig(all)
+	if err == nil {
+		c.kafkaTimed = defaulted
+	}
+	return c, err
+}
+
 // fitTimings raises a timeout to Kafka's default if our shorter default conflicts with an interval that the user
 // set. Otherwise a setting that works in Kafka, such as a heartbeat every 2 s, would be rejected.
 func (c *BrokerConfig) fitTimings() {

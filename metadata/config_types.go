@@ -159,6 +159,8 @@ type BrokerConfig struct {
 
 	values map[string]string // text values of the configs that have an effect or were given; excludes dynamic configs
 	given  map[string]bool   // configs that were set explicitly
+	// kafkaTimed is nil unless the defaults are those of KafkaTimings. It holds the configs that have such a default.
+	kafkaTimed map[string]bool
 	configLayers
 }
 

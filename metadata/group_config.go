@@ -14,6 +14,7 @@ import (
 type GroupConfig struct {
 	Consumer ConsumerGroupConfig
 	Share    ShareGroupConfig
+	Strict   bool // as in [StrictOptions]
 }
 
 // MembershipConfig holds the configs that consumer groups and share groups have in common.
@@ -74,6 +75,7 @@ func (im *Image) ConfiguredGroups() (ids []string) {
 func (c *BrokerConfig) Group(im *Image, id string) GroupConfig {
 	set := im.Configs(GroupResource(id))
 	g := c.group(set)
+	g.Strict = c.Strict
 	_, given := set["consumer.session.timeout.ms"]
 	g.Consumer.fitHeartbeat(given || c.given["group.consumer.session.timeout.ms"])
 	_, given = set["share.session.timeout.ms"]
@@ -158,6 +160,8 @@ func (c *BrokerConfig) DescribeGroup(set map[string]string) (entries []ConfigEnt
 		}
 		if def.Broker != "" {
 			synonyms = append(synonyms, c.synonyms(configIndex[BrokerScope][def.Broker])...)
+		} else if !def.null {
+			synonyms = append(synonyms, def.synonym(def.Default, DefaultSource))
 		}
 		entries = append(entries, def.entry(synonyms))
 	}

@@ -96,7 +96,8 @@ func (g *Groups) receiveHeartbeat(ctx context.Context, r *wire.Request, req kmsg
 	if h.ClientHost = h.relay.ClientHost; r.ClientID != nil {
 		h.ClientID = *r.ClientID
 	}
-	if h.relay.RenewOnly = consumergroup.OnlyRenews(h.before, h.MemberHeartbeat, h.config); h.relay.RenewOnly {
+	awaited := h.config.Strict && consumergroup.AwaitsHeartbeat(h.before, im)
+	if h.relay.RenewOnly = !awaited && consumergroup.OnlyRenews(h.before, h.MemberHeartbeat, h.config); h.relay.RenewOnly {
 		return h, nil
 	}
 	if _, err := g.shards.Loaded(ctx, h.Group); err != nil {
@@ -124,6 +125,7 @@ func (h *memberHeartbeat) respond(ctx context.Context) kmsg.Response {
 		timeout = 0
 		s.leases.release(member{h.Group, h.MemberID}, nil)
 	}
+	withoutState := h.checkShareState(ctx)
 	relayed, err := h.relay.doWithin(ctx, h.message, timeout)
 	var resp heartbeat.Response
 	switch {
@@ -138,6 +140,7 @@ func (h *memberHeartbeat) respond(ctx context.Context) kmsg.Response {
 		if *code != 0 && !h.executedBefore(wire.Err(*code)) {
 			return relayed
 		}
+		h.createShareState(ctx, withoutState)
 		resp, err = h.result(ctx)
 	}
 	if err != nil {

@@ -38,6 +38,10 @@ type Config struct {
 	Guarded func(r *wire.Request, later func() kmsg.Response) kmsg.Response
 	// DeleteShareState deletes what the share coordinators store of a share group. It may be nil.
 	DeleteShareState func(ctx context.Context, group string) error
+	// CreateShareState gives a share group state in the partitions of topics that have none. CountShareState returns, by
+	// topic, how many of the first partitions are known to have state. Both may be nil.
+	CreateShareState func(ctx context.Context, group string, topics []*metadata.Topic) error
+	CountShareState  func(ctx context.Context, group string, topics []*metadata.Topic) map[metadata.UUID]int32
 }
 
 // A Channel carries requests to the active coordinator, whichever node that is. Do gives up only

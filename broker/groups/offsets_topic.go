@@ -10,7 +10,8 @@ import (
 // EnsureTopic creates __consumer_offsets if the topic does not exist yet; see
 // [shards.Shards.EnsureTopic].
 func (g *Groups) EnsureTopic(ctx context.Context) error {
-	if topic := g.image().TopicByName(metadata.OffsetsTopic); topic != nil && metadata.IsLegacyOffsetsTopicConfig(topic.Configs) {
+	topic := g.image().TopicByName(metadata.OffsetsTopic)
+	if topic != nil && metadata.IsLegacyOffsetsTopicConfig(topic.Configs) && topic.Configs["unclean.leader.election.enable"] == "false" {
 		g.migrateTopicConfigs()
 	}
 	return g.shards.EnsureTopic(ctx)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/base/guard"
+	"github.com/brokersim/brokersim/internal/kafka/heartbeat"
 	"github.com/brokersim/brokersim/internal/security/acl"
 	"github.com/brokersim/brokersim/internal/security/permit"
 	"github.com/brokersim/brokersim/metadata"
@@ -24,6 +25,8 @@ type relay struct {
 	client  *string    // the client's id
 	sender  acl.Client // the zero value if ACLs do not apply to the client
 	wire.Relay
+
+	initialized map[metadata.UUID]int32 // only for a heartbeat of a strict share group
 }
 
 // relay returns the relay for a client's request to a group of the shard.
@@ -64,6 +67,7 @@ func (r relay) do(ctx context.Context, req kmsg.Request) (kmsg.Response, error) 
 	env.RequestData = wire.AppendRequest(nil, wire.Header{ClientID: r.client}, req)[4:]
 	wire.PutRelay(env, r.Relay)
 	permit.PutClient(env, r.sender)
+	heartbeat.PutInitialized(env, r.initialized)
 	resp, err := r.channel.Do(ctx, env)
 	if over := r.shard.Err(); over != nil && guard.LeadsBeforeResponse.Holds() {
 		return nil, over

@@ -106,7 +106,7 @@ func (s *Server) describeOffsets(ctx context.Context, g kmsg.DescribeShareGroupO
 	if g.Topics == nil {
 		keys = allKeys(im, g.GroupID)
 	}
-	summaries, errs := s.state.Summarize(ctx, keys)
+	summaries, errs := s.State.Summarize(ctx, keys)
 	if g.Topics == nil && len(errs) > 0 {
 		return nil, sharestate.FirstError(keys, errs)
 	}
@@ -216,10 +216,8 @@ func (s *Server) alterOffsets(ctx context.Context, im *metadata.Image, group str
 	}
 	var errs map[sharestate.Key]error
 	failed := timeLeft(ctx)
-	if len(keys) > 0 && failed == nil { // The other partitions must not look as if they were added to the topic later.
-		if failed = s.state.Begin(ctx, keys[0]); failed == nil {
-			errs = s.state.Initialize(ctx, keys, sharestate.Replace, func(k sharestate.Key) int64 { return starts[k] })
-		}
+	if len(keys) > 0 && failed == nil {
+		errs = s.State.Reset(ctx, keys, func(k sharestate.Key) int64 { return starts[k] })
 	}
 	for _, p := range t.Partitions {
 		key, err := keyOf(im, group, t.Topic, p.Partition)
@@ -270,13 +268,13 @@ func (s *Server) DeleteState(ctx context.Context, group string) error {
 // deleteState deletes those of the keys that have state, and returns their number. Partition 0 of a topic goes first;
 // see [sharestate.Client.Begin].
 func (s *Server) deleteState(ctx context.Context, keys []sharestate.Key) (deleted int, _ error) {
-	summaries, errs := s.state.Summarize(ctx, keys)
+	summaries, errs := s.State.Summarize(ctx, keys)
 	if err := sharestate.FirstError(keys, errs); err != nil {
 		return 0, err
 	}
 	for _, first := range []bool{true, false} {
 		some := slices.DeleteFunc(slices.Clone(keys), func(k sharestate.Key) bool { _, ok := summaries[k]; return !ok || (k.Partition == 0) != first })
-		if err := sharestate.FirstError(some, s.state.Delete(ctx, some)); err != nil {
+		if err := sharestate.FirstError(some, s.State.Delete(ctx, some)); err != nil {
 			return 0, err
 		}
 	}

@@ -35,11 +35,12 @@ type Config struct {
 type Server struct {
 	// Coordinator is this broker's share coordinator.
 	Coordinator *sharestate.Coordinator
+	// State is its client of all share coordinators.
+	State *sharestate.Client
 
 	cfg       Config
 	ctx       context.Context // ends with the broker
 	peers     *peers.Pool
-	state     *sharestate.Client
 	beginning chan struct{} // a semaphore of size 1, so that the partitions of a new topic do not all initialize it
 	buffers   sync.Pool     // of *[]byte, for the records of responses
 
@@ -56,7 +57,7 @@ func New(ctx context.Context, cfg Config) *Server {
 		peers: peers.New(ctx, cfg.Node, cfg.Image(), cfg.Dial), beginning: make(chan struct{}, 1),
 		sessions: map[sessionKey]*session{}, partitions: map[sharestate.Key]*partition{},
 	}
-	s.state = sharestate.NewClient(s.Coordinator, s.peers)
+	s.State = sharestate.NewClient(s.Coordinator, s.peers)
 	return s
 }
 

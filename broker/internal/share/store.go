@@ -4,6 +4,7 @@ package share
 
 import (
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/brokersim/brokersim/broker/internal/sharepartition"
@@ -40,7 +41,7 @@ func (p *partition) run() {
 
 // load reads the state. A share partition that has none gets some first.
 func (p *partition) load() error {
-	state := p.server.state
+	state := p.server.State
 	e, err := state.Read(p.ctx, p.key, p.leaderEpoch)
 	if sharestate.NotInitialized(err) {
 		if err = p.begin(); err == nil {
@@ -83,7 +84,16 @@ func (p *partition) begin() error {
 	select {
 	case p.server.beginning <- struct{}{}:
 		defer func() { <-p.server.beginning }()
-		return p.server.state.Begin(p.ctx, p.key)
+		p.server.mu.Lock()
+		topic := p.server.image.TopicByID(p.key.Topic) // The published image may not have the partition yet.
+		p.server.mu.Unlock()
+		if topic == nil {
+			return fmt.Errorf("%w: %s", metadata.ErrUnknownTopicID, p.key.Topic)
+		}
+		if _, err := p.server.State.Read(p.ctx, p.key, p.leaderEpoch); !sharestate.NotInitialized(err) {
+			return err // Another partition of the topic has created the state meanwhile.
+		}
+		return p.server.State.Begin(p.ctx, p.key.Group, []*metadata.Topic{topic})
 	case <-p.ctx.Done():
 		return p.ctx.Err()
 	}
@@ -123,7 +133,7 @@ func (p *partition) serve() error {
 		if !ok {
 			continue
 		}
-		if err := p.server.state.Write(p.ctx, p.key, w.entry); err != nil {
+		if err := p.server.State.Write(p.ctx, p.key, w.entry); err != nil {
 			return err
 		}
 		if idle := p.endWrite(w); idle {

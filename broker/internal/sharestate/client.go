@@ -211,29 +211,63 @@ func (c *Client) retriable(k Key, err error) bool {
 	}, func(e error) bool { return errors.Is(err, e) })
 }
 
-// Begin creates the state of a share partition if it has none. When a group begins to read a topic, all partitions
-// get state without a start offset, partition 0 last. So a partition that has no state although partition 0 has some
-// was added later, and it starts at offset 0 (KAFKA-20742).
-func (c *Client) Begin(ctx context.Context, key Key) error {
-	first := keyOf(key.Group, key.Topic, 0)
-	known, errs := c.Summarize(ctx, []Key{first})
-	if err := errs[first]; err != nil {
+// Begin creates the state of a group in those partitions of topics that have none. A group knows a topic if partition 0
+// has state. In a new topic all partitions get state without a start offset, partition 0 last. In a known topic a
+// partition without state was added later or left out by a reset, and starts at offset 0 (KAFKA-20742).
+func (c *Client) Begin(ctx context.Context, group string, topics []*metadata.Topic) error {
+	all := keysOfAll(group, topics)
+	existing, errs := c.Summarize(ctx, all)
+	if err := FirstError(all, errs); err != nil {
 		return err
 	}
-	if _, ok := known[first]; ok {
-		return c.Initialize(ctx, []Key{key}, IfAbsent, func(Key) int64 { return 0 })[key]
+	start := func(k Key) int64 {
+		if _, known := existing[keyOf(group, k.Topic, 0)]; known {
+			return 0
+		}
+		return sharepartition.NoStart
 	}
-	topic := c.local.cfg.Image().TopicByID(key.Topic)
-	if topic == nil {
-		return fmt.Errorf("%w: %s", metadata.ErrUnknownTopicID, key.Topic)
-	}
-	all := KeysOf(key.Group, topic)
-	for _, keys := range [][]Key{all[1:], all[:1]} {
-		if err := FirstError(keys, c.Initialize(ctx, keys, IfAbsent, func(Key) int64 { return sharepartition.NoStart })); err != nil {
+	for _, first := range []bool{false, true} {
+		keys := slices.DeleteFunc(slices.Clone(all), func(k Key) bool { _, ok := existing[k]; return ok || (k.Partition == 0) != first })
+		if err := FirstError(keys, c.Initialize(ctx, keys, IfAbsent, start)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// Reset replaces the state of share partitions of one group and topic, and returns the errors. It makes the topic known
+// to the group; see [Client.Begin].
+func (c *Client) Reset(ctx context.Context, keys []Key, start func(Key) int64) map[Key]error {
+	if first := keyOf(keys[0].Group, keys[0].Topic, 0); !slices.Contains(keys, first) {
+		if err := c.Initialize(ctx, []Key{first}, IfAbsent, func(Key) int64 { return 0 })[first]; err != nil {
+			errs := map[Key]error{}
+			for _, k := range keys {
+				errs[k] = err
+			}
+			return errs
+		}
+	}
+	return c.Initialize(ctx, keys, Replace, start)
+}
+
+// Count returns, by topic, how many of the first partitions have state. One whose share coordinator does not respond
+// counts as having none.
+func (c *Client) Count(ctx context.Context, group string, topics []*metadata.Topic) map[metadata.UUID]int32 {
+	all, counts := keysOfAll(group, topics), map[metadata.UUID]int32{}
+	existing, _ := c.Summarize(ctx, all)
+	for _, k := range all {
+		if _, ok := existing[k]; ok && counts[k.Topic] == k.Partition {
+			counts[k.Topic]++
+		}
+	}
+	return counts
+}
+
+func keysOfAll(group string, topics []*metadata.Topic) (keys []Key) {
+	for _, t := range topics {
+		keys = append(keys, KeysOf(group, t)...)
+	}
+	return keys
 }
 
 // KeysOf returns the share partitions of a group in one topic.

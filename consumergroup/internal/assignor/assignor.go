@@ -45,6 +45,10 @@ func subscribers(topics int, members []Member) [][]int {
 	return of
 }
 
+func subscribeAlike(members []Member) bool {
+	return !slices.ContainsFunc(members, func(m Member) bool { return !slices.Equal(m.Topics, members[0].Topics) })
+}
+
 func sorted(targets [][]Partition) [][]Partition {
 	for _, target := range targets {
 		slices.SortFunc(target, Partition.compare)

@@ -46,33 +46,46 @@ func assign(t *rapid.T, f Func, partitions []int32, members []Member) map[Partit
 	return holders
 }
 
+func checkBothUniform(t *testing.T, property func(*rapid.T, Func)) {
+	for name, f := range map[string]Func{"default": Uniform, "Kafka": KafkaUniform} {
+		t.Run(name, func(t *testing.T) { rapid.Check(t, func(t *rapid.T) { property(t, f) }) })
+	}
+}
+
+func TestKafkaUniform_ChoosesKafkasPartitions(t *testing.T) {
+	both, second := Member{Topics: []int{0, 1}}, Member{Topics: []int{1}}
+	require.Equal(t, [][]Partition{{{0, 0}, {0, 1}}, {{1, 0}, {1, 1}}}, KafkaUniform([]int32{2, 2}, []Member{both, both}))
+	require.Equal(t, [][]Partition{{{0, 0}}, {{0, 1}, {1, 0}}}, KafkaUniform([]int32{2, 1}, []Member{both, both}), "the last member gets the spare partition")
+	require.Equal(t, [][]Partition{{{0, 0}, {1, 0}, {1, 2}}, {{1, 1}, {1, 3}}}, KafkaUniform([]int32{1, 4}, []Member{both, second}), "the larger topic comes first")
+}
+
 func TestUniform_IsBalancedAndStable(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkBothUniform(t, func(t *rapid.T, f Func) {
 		partitions, members := drawGroup(t, rapid.Bool().Draw(t, "alike"))
 		for n := range members { // the members join one by one
 			group := members[:n+1]
-			holders := assign(t, Uniform, partitions, group)
+			holders := assign(t, f, partitions, group)
 			for p, of := range holders {
 				require.Len(t, of, 1)
 				for _, other := range group {
 					require.False(t, other.subscribes(p.Topic) && len(other.Target)+2 <= len(group[of[0]].Target))
 				}
 			}
-			require.Equal(t, holders, assign(t, Uniform, partitions, group))
+			require.Equal(t, holders, assign(t, f, partitions, group))
 		}
 	})
 }
 
 func TestUniform_MovesOnlyWhatItMust(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
+	checkBothUniform(t, func(t *rapid.T, f Func) {
 		partitions, members := drawGroup(t, true)
-		before := assign(t, Uniform, partitions, members)
+		before := assign(t, f, partitions, members)
 		joined := append(slices.Clone(members), Member{Topics: members[0].Topics})
-		for p, of := range assign(t, Uniform, partitions, joined) {
+		for p, of := range assign(t, f, partitions, joined) {
 			require.Contains(t, []int{before[p][0], len(members)}, of[0], "a partition moves only to the new member")
 		}
 		require.Len(t, joined[len(members)].Target, len(before)/len(joined))
-		for p, of := range assign(t, Uniform, partitions, members[:max(1, len(members)-1)]) {
+		for p, of := range assign(t, f, partitions, members[:max(1, len(members)-1)]) {
 			require.Contains(t, []int{of[0], len(members) - 1}, before[p][0], "a partition moves only from the member that left")
 		}
 	})

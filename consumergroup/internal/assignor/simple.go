@@ -8,7 +8,7 @@ func Simple(partitions []int32, members []Member) [][]Partition {
 	if len(members) == 0 {
 		return nil
 	}
-	if !slices.ContainsFunc(members, func(m Member) bool { return !slices.Equal(m.Topics, members[0].Topics) }) {
+	if subscribeAlike(members) {
 		return share(partitions, members)
 	}
 	targets := make([][]Partition, len(members))
