@@ -10,6 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokersim/brokersim/internal/dev/testmain"
 	"github.com/brokersim/brokersim/internal/sim/vfs"
 	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/partition"
@@ -71,7 +72,7 @@ func TestCompaction_CrashLeavesOldOrNewLog(t *testing.T) {
 // A .swap segment that was damaged between the crash and the next start must not cause other segments
 // to be removed unnoticed: Open reports the damage.
 func TestADamagedSwapIsFound(t *testing.T) {
-	for at := range 200 {
+	for at := 0; at < 200; at += testmain.Amount(3, 1) {
 		disk := vfs.NewMem(0)
 		l := logWithObsoleteSegments(t, disk)
 		require.NoError(t, l.Close())

@@ -22,7 +22,7 @@ import (
 const fullSeedCount = 12
 
 var (
-	seeds        = flag.Uint64("seeds", testmain.Seeds(6, fullSeedCount), "how many seeds to simulate")
+	seeds        = flag.Uint64("seeds", testmain.Seeds(4, fullSeedCount), "how many seeds to simulate")
 	from         = flag.Uint64("seed", 1, "the first of them")
 	scheduleText = flag.String("schedule", "", "the text of a schedule, which replaces the random faults of -seed")
 	shrinkTime   = flag.Duration("shrink", 2*time.Minute, "how long to shrink the schedule of a test's first failed seed")

@@ -23,10 +23,12 @@ func Run(m *testing.M) {
 
 // RunVirtual is Run for a package whose tests use virtual time. Such tests rarely have more than one runnable
 // goroutine, and waking a second CPU costs more than it gains, so a normal run sets GOMAXPROCS to 1. A run that
-// looks for rare interleavings keeps all CPUs: a full run (see FullRun), a repeated one, or one under the race detector.
+// looks for rare interleavings keeps all CPUs: a full run (see FullRun), a repeated one, or one under the race detector,
+// except that of the merge gate. The detector finds a race also if the two accesses never ran at the same time.
 func RunVirtual(m *testing.M) {
 	flag.Parse()
-	if !FullRun() && !raceEnabled() && !slices.ContainsFunc([]string{"test.count", "test.bench", "test.fuzz"}, flagChanged) && os.Getenv("GOMAXPROCS") == "" {
+	thorough := FullRun() || raceEnabled() && thinning() == 1
+	if !thorough && !slices.ContainsFunc([]string{"test.count", "test.bench", "test.fuzz"}, flagChanged) && os.Getenv("GOMAXPROCS") == "" {
 		runtime.GOMAXPROCS(1)
 	}
 	Run(m)
