@@ -19,7 +19,7 @@ type circumstances struct {
 
 // explain returns the kind of a finding, which may be more exact than the tally's, and its likely cause. r is the first
 // record that it affects.
-func explain(kind string, r fate, c circumstances) (exactKind, cause string) {
+func explain(kind string, r recordHistory, c circumstances) (exactKind, cause string) {
 	switch {
 	case kind == lost && r.writes == 0 && (r.skipped || r.deliveries == 0):
 		return skipped, "the program began to read after the record, although it had committed no offset that covers it. " +
@@ -35,7 +35,7 @@ func explain(kind string, r fate, c circumstances) (exactKind, cause string) {
 	return kind, "the program works on several records of one key at a time, or retries a record after later ones"
 }
 
-func causeOfLoss(r fate, c circumstances) string {
+func causeOfLoss(r recordHistory, c circumstances) string {
 	switch {
 	case r.otherTopic != "" && !slices.Contains(c.usualTopics, "topic:"+r.otherTopic):
 		return fmt.Sprintf("the program wrote the record to %s, which it did not do without a fault. "+
@@ -72,7 +72,7 @@ func causeOfLoss(r fate, c circumstances) string {
 	return "the program fetched the record and went past it without a result. Its log may show an error that it has ignored"
 }
 
-func causeOfDuplicate(r fate, c circumstances) string {
+func causeOfDuplicate(r recordHistory, c circumstances) string {
 	switch {
 	case r.writes > 0 && c.transactions && !r.inTransaction:
 		return "the program uses transactions, but wrote this result outside of one. Write it with the transactional producer"

@@ -11,7 +11,7 @@ import (
 	"time"
 )
 
-// shell runs the commands of --setup and --check, and the janitor.
+// shell runs the commands of --setup and --check, and the cleanup script.
 const shell = "/bin/sh"
 
 // A command says how to start a child.
@@ -24,7 +24,7 @@ type command struct {
 // A child is a process with all its descendants. It has a session of its own, so that a signal reaches all of them, and
 // Ctrl-C in the terminal reaches none.
 type child struct {
-	janitor *janitor
+	cleanup *cleanup
 	cmd     *exec.Cmd
 	marker  string
 	pipes   []*os.File
@@ -46,8 +46,8 @@ const (
 	sigCont
 )
 
-func (j *janitor) start(c command) (*child, error) {
-	p := &child{janitor: j, cmd: exec.Command(c.args[0], c.args[1:]...), marker: j.newMarker(), exited: make(chan struct{}), drained: make(chan struct{})}
+func (j *cleanup) start(c command) (*child, error) {
+	p := &child{cleanup: j, cmd: exec.Command(c.args[0], c.args[1:]...), marker: j.newMarker(), exited: make(chan struct{}), drained: make(chan struct{})}
 	p.cmd.Dir, p.cmd.Env, p.cmd.SysProcAttr = c.dir, append(slices.Clone(c.env), p.marker), ownSession()
 	stdout, stdoutEnd, err1 := os.Pipe()
 	stderr, stderrEnd, err2 := os.Pipe()
@@ -105,11 +105,11 @@ func (c *child) end() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.ended = true
-	c.janitor.track(c.cmd.Process.Pid, false)
+	c.cleanup.track(c.cmd.Process.Pid, false)
 }
 
 // run runs a command to its end, or until ctx ends.
-func (j *janitor) run(ctx context.Context, c command) error {
+func (j *cleanup) run(ctx context.Context, c command) error {
 	p, err := j.start(c)
 	if err != nil {
 		return err

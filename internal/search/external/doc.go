@@ -21,7 +21,7 @@
 //   - groups.go gives the program's groups a position, stall.go says why a program makes no progress, and
 //     known_stalls.go recognizes the bugs of clients that cause that.
 //   - kinds.go adds signals to the faults, and timeouts.go shortens the waits that follow them.
-//   - child.go runs one command with its descendants, and janitor.go removes what remains if this process dies.
+//   - child.go runs one command with its descendants, and cleanup.go removes what remains if this process dies.
 //
 // search.go runs the plan, pool.go runs schedules side by side, and report.go has the result.
 package external

@@ -77,7 +77,7 @@ func (in *instance) prepare(ctx context.Context, number int) (err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, maxSetupTime, fmt.Errorf("it has not ended after %v", maxSetupTime))
 	defer cancel()
 	setup := command{args: []string{shell, "-c", in.fill.Replace(r.search.Setup)}, env: in.env, dir: in.dir, stdout: &in.log, stderr: &in.log}
-	if err := r.search.janitor.run(ctx, setup); err != nil {
+	if err := r.search.cleanup.run(ctx, setup); err != nil {
 		return fmt.Errorf("the command of --setup has failed: %w", err)
 	}
 	return nil
@@ -171,7 +171,7 @@ func (in *instance) start(ctx context.Context, link *explore.Process) *process {
 	}
 	fmt.Fprintf(&in.log, "%s %s: a process of %s starts\n", logMark, r.clock(), in.name)
 	stdout, stderr := r.results.scanners()
-	started, err := r.search.janitor.start(command{args, in.env, in.dir, io.MultiWriter(&in.log, stdout), io.MultiWriter(&in.log, stderr)})
+	started, err := r.search.cleanup.start(command{args, in.env, in.dir, io.MultiWriter(&in.log, stdout), io.MultiWriter(&in.log, stderr)})
 	if err != nil {
 		r.abort(fmt.Errorf("cannot start the program: %w", err))
 		return nil

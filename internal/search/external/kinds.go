@@ -51,7 +51,7 @@ func (r *run) holdUntilCommit(i *explore.Injection) {
 	began := time.Now()
 	for time.Since(began) < maxHold && clock.Sleep(i.Context(), tick) == nil {
 		r.traffic.mu.Lock()
-		overtaken := slices.ContainsFunc(r.traffic.records, func(f *fate) bool { return f.committed && f.write == sent })
+		overtaken := slices.ContainsFunc(r.traffic.records, func(f *recordHistory) bool { return f.committed && f.write == sent })
 		r.traffic.mu.Unlock()
 		if overtaken {
 			clock.Sleep(i.Context(), 3*tick) // the commit is on its way

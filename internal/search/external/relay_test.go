@@ -63,7 +63,7 @@ func newTraffic() *traffic {
 		topics: map[[16]byte]string{}, asked: map[string]bool{}, written: map[string]bool{},
 	}
 	for _, r := range makeRecords(4, func(*Options) {}) {
-		t.records = append(t.records, &fate{Record: r})
+		t.records = append(t.records, &recordHistory{Record: r})
 	}
 	return t
 }
@@ -157,7 +157,7 @@ func TestTraffic_TellsTheLatestOffsetFromAStoredPosition(t *testing.T) {
 }
 
 func TestExplain_NamesADeadLetterTopic(t *testing.T) {
-	record := fate{deliveries: 1, writes: 1, acks: -1, committed: true, otherTopic: "failed"}
+	record := recordHistory{deliveries: 1, writes: 1, acks: -1, committed: true, otherTopic: "failed"}
 	_, cause := explain(lost, record, circumstances{faults: true})
 	require.Contains(t, cause, "add --out topic:failed")
 	_, cause = explain(lost, record, circumstances{faults: true, usualTopics: []string{"topic:failed"}})
@@ -165,7 +165,7 @@ func TestExplain_NamesADeadLetterTopic(t *testing.T) {
 }
 
 func TestExplain_NamesTheShutdown(t *testing.T) {
-	_, cause := explain(lost, fate{deliveries: 1, committed: true}, circumstances{faults: true, onlySIGTERM: true})
+	_, cause := explain(lost, recordHistory{deliveries: 1, committed: true}, circumstances{faults: true, onlySIGTERM: true})
 	require.Contains(t, cause, "ended after SIGTERM")
 }
 

@@ -143,7 +143,7 @@ func (r *run) runCheck(ctx context.Context, stdout io.Writer) error {
 	first := r.instances[0]
 	env, fill := first.variables(r.checkRelay, 1)
 	var stderr tail
-	err := r.search.janitor.run(ctx, command{[]string{shell, "-c", fill.Replace(r.search.Check)}, env, first.dir, stdout, &stderr})
+	err := r.search.cleanup.run(ctx, command{[]string{shell, "-c", fill.Replace(r.search.Check)}, env, first.dir, stdout, &stderr})
 	status := -1
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		status = exit.ExitCode()

@@ -141,7 +141,7 @@ func (r *run) clock() string { return fmt.Sprintf("%.3fs", time.Since(r.began).S
 // setUp starts the cluster, and prepares the instances. The caller must call tearDown even after an error.
 func (r *run) setUp(ctx context.Context, seed uint64) (err error) {
 	s := r.search
-	if r.dir, err = os.MkdirTemp(s.janitor.dir, ""); err == nil {
+	if r.dir, err = os.MkdirTemp(s.cleanup.dir, ""); err == nil {
 		err = os.Mkdir(r.sharedDir(), 0o700)
 	}
 	if err != nil {
@@ -206,7 +206,7 @@ func (r *run) tearDown() {
 	if r.cluster != nil {
 		r.cluster.Close()
 	}
-	_ = os.RemoveAll(r.dir) // the janitor removes what remains
+	_ = os.RemoveAll(r.dir) // the cleanup removes what remains
 }
 
 // connectWithoutFaults connects the commands of --setup and --check, whose messages are no points.

@@ -27,7 +27,7 @@ type search struct {
 	kinds   []explore.Kind
 	replay  *explore.Schedule // nil unless the search only repeats a schedule
 	layout  *layout
-	janitor *janitor
+	cleanup *cleanup
 	ports   portPool
 
 	progress func(Progress)
@@ -52,7 +52,7 @@ func Search(ctx context.Context, o Options, progress func(Progress)) (Report, er
 	err := s.prepare()
 	if err == nil {
 		err = s.run(ctx)
-		s.janitor.close()
+		s.cleanup.close()
 	}
 	if ctx.Err() != nil {
 		err = fmt.Errorf("the search was interrupted after %d runs", s.report.Runs)
@@ -81,7 +81,7 @@ func (s *search) prepare() (err error) {
 	if s.layout, err = newLayout(&s.Options, s.outputs.files); err != nil {
 		return err
 	}
-	s.janitor, err = startJanitor()
+	s.cleanup, err = startCleanup()
 	return err
 }
 

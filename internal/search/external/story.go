@@ -208,7 +208,7 @@ func (s *story) expectsMore(waiting int, fed time.Duration) bool {
 
 func (s *story) produce(n int) {
 	for range n {
-		f := &fate{Record: s.maker.next()}
+		f := &recordHistory{Record: s.maker.next()}
 		record := &kgo.Record{Topic: s.search.Input, Partition: f.Partition, Value: []byte(f.Value)}
 		if f.Key != "" {
 			record.Key = []byte(f.Key)

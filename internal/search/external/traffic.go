@@ -23,7 +23,7 @@ type traffic struct {
 	outputTopics []string
 	decompressor kgo.Decompressor
 
-	records []*fate // by number, from 1
+	records []*recordHistory // by number, from 1
 
 	topics             map[[16]byte]string
 	asked, written     map[string]bool // the topics that the program has asked for, and those to which it has written tokens
@@ -33,8 +33,8 @@ type traffic struct {
 	lastWrite          time.Time // of a result
 }
 
-// A fate is what the program has done with one record.
-type fate struct {
+// A recordHistory is what the program has done with one record.
+type recordHistory struct {
 	Record
 	deliveries int // fetch responses that had it
 	// A process began to read after the record, although it was not committed: at the latest offset, or at a position of its own.
@@ -110,7 +110,7 @@ func (t *traffic) topic(name string, id [16]byte) string {
 }
 
 // each calls f for the records of a partition from one offset up to another, which is excluded.
-func (t *traffic) each(partition int32, from, to int64, f func(*fate)) {
+func (t *traffic) each(partition int32, from, to int64, f func(*recordHistory)) {
 	for _, r := range t.records {
 		if r.Partition == partition && from <= r.Offset && r.Offset < to {
 			f(r)
@@ -119,7 +119,7 @@ func (t *traffic) each(partition int32, from, to int64, f func(*fate)) {
 }
 
 // recordsIn returns the records whose tokens are in the data.
-func (t *traffic) recordsIn(data []byte) (found []*fate) {
+func (t *traffic) recordsIn(data []byte) (found []*recordHistory) {
 	seen := map[int]bool{}
 	tokensIn(t.prefix, func(number int) {
 		if number <= len(t.records) && !seen[number] {
@@ -240,7 +240,7 @@ func (t *traffic) fetch(c *client, q *kmsg.FetchRequest) {
 		for _, p := range topic.Partitions {
 			if _, known := c.positions[p.Partition]; !known {
 				atLatest := c.latest[p.Partition] == p.FetchOffset
-				t.each(p.Partition, 0, p.FetchOffset, func(r *fate) {
+				t.each(p.Partition, 0, p.FetchOffset, func(r *recordHistory) {
 					if !r.committed && !r.skipped && !r.passedOver {
 						r.skipped, r.passedOver = atLatest, !atLatest
 					}
@@ -276,7 +276,7 @@ func (t *traffic) shareFetchResponse(c *client, q *kmsg.ShareFetchRequest, r *km
 		for _, p := range topic.Partitions {
 			for _, acquired := range p.AcquiredRecords {
 				if t.topics[topic.TopicID] == t.input {
-					t.each(p.Partition, acquired.FirstOffset, acquired.LastOffset+1, func(record *fate) { record.deliveries++ })
+					t.each(p.Partition, acquired.FirstOffset, acquired.LastOffset+1, func(record *recordHistory) { record.deliveries++ })
 				}
 			}
 		}
@@ -290,7 +290,7 @@ func (t *traffic) commit(request kmsg.Request) {
 		if topic != t.input {
 			return
 		}
-		t.each(partition, from, to, func(r *fate) {
+		t.each(partition, from, to, func(r *recordHistory) {
 			if !r.committed {
 				t.commits = before + 1
 				r.committed, r.committedInTransaction, r.writeAtCommit = true, request.Key() == kmsg.TxnOffsetCommit.Int16(), r.write
@@ -341,7 +341,7 @@ func (t *traffic) produce(q *kmsg.ProduceRequest, now time.Time) func(kmsg.Respo
 		topic     string
 		partition int32
 	}
-	writes := map[topicPartition][]*fate{}
+	writes := map[topicPartition][]*recordHistory{}
 	for _, topic := range q.Topics {
 		name := t.topic(topic.Topic, topic.TopicID)
 		for _, p := range topic.Partitions {
@@ -378,7 +378,7 @@ func (t *traffic) produce(q *kmsg.ProduceRequest, now time.Time) func(kmsg.Respo
 }
 
 // openBatch returns a batch's header, and the records whose tokens it has.
-func (t *traffic) openBatch(data []byte) (batch kmsg.RecordBatch, records []*fate) {
+func (t *traffic) openBatch(data []byte) (batch kmsg.RecordBatch, records []*recordHistory) {
 	if batch.ReadFrom(data) != nil {
 		return batch, nil
 	}

@@ -32,8 +32,8 @@ done
 rm -rf "$1"
 `
 
-// A janitor owns the directory of a search, and a shell process that removes it and ends the programs, however the search ends.
-type janitor struct {
+// A cleanup owns the directory of a search, and a shell process that removes it and ends the programs, however the search ends.
+type cleanup struct {
 	dir   string
 	shell *exec.Cmd
 	input io.WriteCloser
@@ -46,16 +46,16 @@ type janitor struct {
 // plainPath matches a path that means the same in a shell command and in any configuration file.
 var plainPath = regexp.MustCompile(`^/[A-Za-z0-9/._+-]*$`)
 
-func startJanitor() (j *janitor, err error) {
+func startCleanup() (j *cleanup, err error) {
 	parent := os.TempDir()
 	if !plainPath.MatchString(parent) {
 		parent = "/tmp"
 	}
-	j = &janitor{groups: map[string]bool{}}
+	j = &cleanup{groups: map[string]bool{}}
 	if j.dir, err = os.MkdirTemp(parent, "brokersim-runs-"); err != nil {
 		return nil, fmt.Errorf("cannot make a directory for the runs; set TMPDIR to one that you can write: %w", err)
 	}
-	j.shell = exec.Command(shell, "-c", cleanUpScript, "brokersim-janitor", j.dir, j.markerPrefix())
+	j.shell = exec.Command(shell, "-c", cleanUpScript, "brokersim-cleanup", j.dir, j.markerPrefix())
 	j.shell.Dir, j.shell.Env, j.shell.SysProcAttr = "/", []string{"PATH=/usr/bin:/bin:" + os.Getenv("PATH")}, ownSession()
 	if j.input, err = j.shell.StdinPipe(); err == nil {
 		err = j.shell.Start()
@@ -67,10 +67,10 @@ func startJanitor() (j *janitor, err error) {
 	return j, nil
 }
 
-func (j *janitor) markerPrefix() string { return markerVariable + "=" + filepath.Base(j.dir) + "/" }
+func (j *cleanup) markerPrefix() string { return markerVariable + "=" + filepath.Base(j.dir) + "/" }
 
 // newMarker returns the environment variable for a further child.
-func (j *janitor) newMarker() string {
+func (j *cleanup) newMarker() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.children++
@@ -78,7 +78,7 @@ func (j *janitor) newMarker() string {
 }
 
 // track says whether a process group may still have members.
-func (j *janitor) track(group int, alive bool) {
+func (j *cleanup) track(group int, alive bool) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if key := fmt.Sprint(group); alive {
@@ -90,7 +90,7 @@ func (j *janitor) track(group int, alive bool) {
 }
 
 // close returns when the directory is gone.
-func (j *janitor) close() {
+func (j *cleanup) close() {
 	j.input.Close()
 	if j.shell.Wait() != nil {
 		_ = os.RemoveAll(j.dir)
