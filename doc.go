@@ -10,22 +10,33 @@
 //	old.Kill()
 //	err = c.Wait(ctx, brokersim.NewLeader("orders", 0, old.ID()))
 //
-// Any Kafka client works with it: the cluster speaks Kafka's protocol, on loopback
-// TCP or in memory, and has no client of its own. In tests, package brokertest
-// starts a cluster, checks it and closes it again, also in virtual time.
+// Any Kafka client works with it, on loopback TCP or in memory. In a test, start the cluster with package brokertest,
+// which also checks and closes it. The cluster is one process on one machine, and is not for production.
 //
-// # Using a cluster
+// # The ten names that a test needs
 //
-//   - Start it with [New] and its options. Settings have Kafka's own names ("min.insync.replicas=2"), and none is
-//     required.
-//   - Inject faults with [Broker.Kill], [Broker.PowerOff], [Broker.Pause], [Broker.Isolate], [Disk], [Network],
-//     [Link] and [Broker.FailNext]. A fault that stays in force is a [Fault] with a Heal method; [Cluster.Heal]
-//     heals all of them.
-//   - Wait with [Cluster.Wait] and a [Cond] on partitions ([NewLeader]), nodes ([Registered]), consumer groups
-//     ([GroupStable]) or transactions ([TransactionEnded]). Wait for a condition instead of sleeping.
-//   - Inspect it with [Cluster.Snapshot], which shows the cluster metadata, the state of each replica, the
-//     transactions, and each group's members, assignments and committed offsets. [Cluster.Events] yields every
-//     event with its cause. [Cluster.Dump] writes the state as readable text.
+//   - [New] starts a [Cluster], and [Cluster.Addrs] returns its bootstrap servers.
+//   - [Topic] is the option that creates a topic, and [BrokerConfig] sets broker configs. Configs have Kafka's names.
+//   - [Cluster.Leader] returns the [Broker] that leads a partition.
+//   - [Broker.Kill] ends its process, and [Broker.Start] starts it again with the same disk.
+//   - [Cluster.Wait] waits for a [Cond], such as [NewLeader], so that a test needs no sleep.
+//   - [Cluster.Snapshot] returns the state of every node, partition, group and transaction.
+//
+// To have the faults chosen for you, use [github.com/brokersim/brokersim/brokertest.Explore].
+//
+// # By subject
+//
+//   - Faults: [Broker.PowerOff], [Broker.Pause], [Broker.Isolate], [Broker.FailNext], [Disk], [Network], and [Link] for one
+//     client. A lasting fault is a [Fault] with a Heal method, and [Cluster.Heal] heals all of them.
+//   - Consumer groups, also those of KIP-848: [GroupStable], [CommittedOffset] and [Cluster.GroupCoordinator].
+//   - Share groups: [ShareStartOffset] and [ShareDrained].
+//   - Transactions: [TransactionEnded], [LastStable] and [Cluster.TransactionCoordinator].
+//   - Security: [SASL], [User], [TLS] and [ACLs].
+//   - Administration: [Cluster.Reassign], [Cluster.AddBroker] and [Broker.Decommission].
+//   - Kafka's long timeouts and strict responses: [KafkaTimings] and [Strict].
+//   - Data that outlives the process: [DataDir].
+//   - Other protocols: [ZooKeeper] and [RocketMQ].
+//   - What has happened, and why: [Cluster.Events] and [Cluster.Dump].
 //
 // # Packages for users
 //
@@ -36,34 +47,19 @@
 //   - [github.com/brokersim/brokersim/history] checks what clients observed.
 //   - [github.com/brokersim/brokersim/page] and [github.com/brokersim/brokersim/page/live] show a cluster in a browser.
 //
-// The other packages are the engine, its tests and the examples. Tests need not import them.
-//
-// # What survives a crash
-//
-// By default all disks are in memory, and the cluster ends with its process. [DataDir] keeps everything in a
-// directory, in Kafka's layout, and New resumes the cluster that it finds there. Both kinds of disk give the same
-// guarantees:
-//
-//   - acks=all: records survive every crash of processes, of one or of all (Kill, or a
-//     SIGKILL of your own process), and a loss of power at fewer than min.insync.replicas
-//     brokers at a time. If all replicas lose power at once, unsynced records are lost.
-//   - acks=all and flush.messages=1: records survive a loss of power everywhere, too.
-//   - acks=1: a crash of the leader can lose the record.
+// The other packages are the engine, its tests and the examples. Tests need not import them. A program that works with
+// one release compiles and works with every later one.
 //
 // # Nodes
 //
 // By default a cluster has three brokers and a coordinator (Kafka's controller), which is a Raft quorum of three
 // nodes. "Coordinator" alone always means this quorum, never a group coordinator or a transaction coordinator.
 //
-// Nodes communicate only over the simulated network, so a cut stops all traffic between them. They use Raft's
-// messages and Kafka's requests, extended with private tagged fields. Some messages between nodes are passed as Go
-// values without being encoded. A killed node immediately loses access to its disk and to the network.
+// Nodes communicate only over the simulated network, so a cut stops all traffic between them. Their disks are in memory
+// unless you use [DataDir]. A kill keeps what a node has written, and a power loss keeps only what it has synced.
 //
-// # Limits and further reading
+// # Further reading
 //
-// This package is not a way to run Kafka in production: a cluster is one process on one machine. docs/comparison.md
-// lists what else is missing and how clients notice it.
-//
-// README.md shows a failover, docs/durability.md says which failures an acknowledged record survives, and
-// ARCHITECTURE.md has a map of the packages and the reasons for the design.
+// docs/README.md is the index of the manual. docs/durability.md says which failures an acknowledged record survives,
+// docs/comparison.md lists the differences from Kafka, and ARCHITECTURE.md has the reasons for the design.
 package brokersim

@@ -1,4 +1,4 @@
-// Package brokertest starts a whole cluster for one test and closes it again.
+// Package brokertest starts a whole cluster for one test, checks it, and searches for the faults that break a program.
 //
 //	func TestOrdersSurviveACrash(t *testing.T) {
 //		c := brokertest.Start(t, brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
@@ -9,9 +9,26 @@
 //		...
 //	}
 //
+// # The ten names that a test needs
+//
+// With faults of your choice:
+//
+//   - [Start] returns a cluster, a [C], which has all methods of [brokersim.Cluster].
+//   - [C.Must] waits for a condition of the cluster, and [C.Eventually] for one of your program.
+//   - [C.CaughtUp] is the condition that a group has committed every record.
+//   - [Virtual] runs the test in virtual time, where long timeouts pass in milliseconds.
+//
+// With faults that a search chooses:
+//
+//   - [Explore] runs a test under random faults until it fails, and reduces the failure to the faults that matter.
+//   - [Run.Exec] runs the unchanged main function of a service in such a test, and [Run.Go] a program that is written for it.
+//   - [Run.Calm] ends the faults before the test checks its results.
+//   - [Replay] runs the test under the schedule that Explore has printed.
+//
 // # What it does for the test
 //
-//   - The methods of [C] itself return no errors: they fail the test instead.
+//   - The methods that [C] declares fail the test instead of returning an error. Those that it inherits from the
+//     cluster, such as Wait and AddBroker, return their errors.
 //   - Warnings of the nodes go to the test's own output, which shows with -v or on failure. So does a warning for
 //     each fault that had no effect; [brokersim.RequireFaults] makes that a failure.
 //   - When the test ends, every fault is healed, the invariants are checked, and the cluster is closed. No two logs
@@ -35,10 +52,8 @@
 // a minute pass at the end. Its group consumer holds locks while it waits, unless it is built with -tags synctests.
 // Under "brokersim test" the tag is not needed, and a seed repeats a failed test exactly.
 //
-// # Fault search
+// # Further reading
 //
-// [Explore] runs a test under random faults until it fails, and reduces the failure to the faults that matter. [Replay] runs
-// it under the schedule that Explore has printed. [Run.Exec] runs the unchanged main function of a service in such a test.
-//
-// Start reading at start.go, or at explore.go for the search. watcher.go, watchdog.go and hang.go explain a test that hangs.
+// docs/testing.md and docs/fault-search.md are the guides. To read the code, begin with start.go, or with explore.go for
+// the search.
 package brokertest

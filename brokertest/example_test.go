@@ -2,6 +2,7 @@ package brokertest_test
 
 import (
 	"context"
+	"fmt"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/franz"
 )
 
 // An hour with Kafka's own timings passes in a moment.
@@ -63,5 +65,47 @@ func ExampleC_History() {
 			}
 		}
 		cl.AllowRebalance()
+	}
+}
+
+// The search crashes the consumer and kills brokers, and fails if an order is never processed. This consumer passes. If
+// you move its commit above the loop over the orders, the search prints a schedule that loses one.
+// Run the test with go test -tags synctests.
+func ExampleExplore() {
+	billing := func(ctx context.Context, p *brokertest.Program) error {
+		cl, err := kgo.NewClient(franz.Reach(p, kgo.WithContext(ctx), kgo.ConsumeTopics("orders"),
+			kgo.ConsumerGroup("billing"), kgo.InstanceID("billing"), kgo.DisableAutoCommit())...)
+		if err != nil {
+			return err
+		}
+		defer cl.Close()
+		for {
+			fetches := cl.PollFetches(ctx)
+			if err := fetches.Err(); err != nil {
+				return err // the search starts the program again
+			}
+			for _, order := range fetches.Records() {
+				if err := p.Processed("billing", order.Topic, order.Partition, order.Offset); err != nil {
+					return err
+				}
+			}
+			if err := cl.CommitRecords(ctx, fetches.Records()...); err != nil {
+				return err
+			}
+		}
+	}
+	story := func(r *brokertest.Run) {
+		c := r.Start(brokersim.Topic("orders", 1, 3, "min.insync.replicas=2"))
+		r.Go("billing", billing)
+		shop := franz.Client(r, c)
+		for i := range 10 {
+			franz.Write(r, shop, "orders", fmt.Sprint("order ", i))
+			time.Sleep(10 * time.Millisecond)
+		}
+		c.Must(c.CaughtUp("billing"))
+		r.Calm()
+	}
+	_ = func(t *testing.T) { // func TestBilling(t *testing.T)
+		brokertest.Explore(t, story, brokertest.Only("crash", "kill"))
 	}
 }

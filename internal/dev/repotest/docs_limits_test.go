@@ -25,8 +25,8 @@ func TestDocumentedLimits(t *testing.T) {
 	units := map[string]int64{"MiB": 1 << 20, "GiB": 1 << 30, "minute": 60, "minutes": 60}
 	checked := 0
 	for line := range strings.Lines(document(t, "docs/limits.md")) {
-		cells := strings.Split(line, " | ")
-		if len(cells) != 4 || !strings.HasPrefix(cells[2], "`") {
+		cells := strings.Split(strings.TrimSuffix(line, " |\n"), " | ")
+		if len(cells) < 3 || !strings.HasPrefix(cells[2], "`") {
 			require.NotRegexp(t, `^\| [^|]+ \| [0-9]`, line, "the row names no config or constant")
 			continue
 		}
