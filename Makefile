@@ -69,7 +69,7 @@ browser: ## test the viewer in Chromium (a separate module)
 	.ci/run browser
 
 .PHONY: playground
-playground: ## build the viewer with a cluster in WebAssembly, as static files in DIR (default cmd/playground/site)
+playground: ## build the course and the viewer with a cluster in WebAssembly, as static files in DIR (default cmd/playground/site)
 	$(GO) run ./cmd/playground $(or $(DIR),cmd/playground/site)
 
 .PHONY: release

@@ -25,7 +25,7 @@ func rootCommand() *cobra.Command {
 		Use:   "brokersim",
 		Short: "A whole Kafka-compatible cluster inside one process, in which you can inject faults",
 	}
-	start := []*cobra.Command{upCommand(), demoCommand(), exploreCommand(), testCommand(), glossaryCommand()}
+	start := []*cobra.Command{upCommand(), demoCommand(), lessonsCommand(), exploreCommand(), testCommand(), glossaryCommand()}
 	clients := admin.Commands(admin.Env{})
 	checks := []*cobra.Command{admin.Ready(), admin.SelfTest()}
 	root.AddCommand(slices.Concat(start, clients, admin.ShellCommands(), checks)...)

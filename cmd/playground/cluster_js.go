@@ -16,7 +16,12 @@ import (
 // main runs a cluster for as long as the browser's tab is open. It exchanges messages with workerConnection in
 // page/assets/live.js, in place of the requests that package live serves.
 func main() {
-	ctx, recorder := context.Background(), page.New(title)
+	ctx := context.Background()
+	if js.Global().Get("name").String() == "tasks" { // the name of the worker
+		serveTasks(ctx)
+		return
+	}
+	recorder := page.New(title)
 	// All nodes share one thread, so the timeouts are longer than usual.
 	c, err := brokersim.New(ctx, recorder.Option(), brokersim.InMemoryClients(), brokersim.Timescale(2), brokersim.Topic("orders", 3, 2))
 	if err != nil {
@@ -29,10 +34,7 @@ func main() {
 		id, path, command := args[0].Get("id").Int(), args[0].Get("path").String(), args[0].Get("command").String()
 		go func() { // a callback must not block; the goroutine ends with its request
 			text, err := p.respond(ctx, path, command)
-			if err != nil {
-				text = []byte(err.Error())
-			}
-			post(map[string]any{"id": id, "text": string(text), "failed": err != nil})
+			postResponse(id, text, err)
 		}()
 		return nil
 	}))
@@ -43,6 +45,13 @@ func main() {
 }
 
 func post(message map[string]any) { js.Global().Call("postMessage", message) }
+
+func postResponse(id int, text []byte, err error) {
+	if err != nil {
+		text = []byte(err.Error())
+	}
+	post(map[string]any{"id": id, "text": string(text), "failed": err != nil})
+}
 
 type playground struct {
 	recorder *page.Recorder

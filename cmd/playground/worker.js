@@ -1,6 +1,7 @@
 'use strict'
 
-// This Web Worker runs the playground's cluster, so that the page stays responsive. See cluster_js.go.
+// This Web Worker runs the playground's cluster, or those of the course's tasks, so that the page stays responsive.
+// See cluster_js.go.
 
 importScripts('wasm_exec.js')
 
@@ -12,15 +13,36 @@ onmessage = ({data}) => early.push(data)
 
 /** The cluster calls this function once it can respond. @param {(request: PageRequest) => void} respond */
 function serve(respond) {
-  onmessage = ({data}) => respond(data)
-  setTimeout(() => early.splice(0).forEach(request => respond(request)))
+  setTimeout(() => {
+    onmessage = ({data}) => respond(data)
+    early.splice(0).forEach(request => respond(request))
+  })
+}
+
+/** The size of the program without compression. main.go fills it in. */
+const programBytes = Number('{{bytes}}')
+
+/** Downloads the program, and reports the progress. It is stored compressed, because many static servers do not compress. */
+async function download() {
+  const response = await fetch('brokersim.wasm.gz')
+  if (!response.ok || !response.body) throw new Error(`cannot load brokersim.wasm.gz: status ${response.status}`)
+  // Some servers declare such a file as encoded, and then the browser has already decompressed it.
+  const [probe, body] = response.body.tee(), reader = probe.getReader(), compressed = (await reader.read()).value?.[0] === 0x1f
+  void reader.cancel()
+  let received = 0, reported = -1
+  const counted = (compressed ? body.pipeThrough(new DecompressionStream('gzip')) : body).pipeThrough(new TransformStream({transform(chunk, out) {
+    received += chunk.length
+    const percent = Math.floor(100 * received / programBytes)
+    if (percent !== reported) postMessage({status: `loading ${percent}%`, loaded: percent / 100})
+    reported = percent
+    out.enqueue(chunk)
+  }}))
+  return new Response(counted).arrayBuffer()
 }
 
 async function runCluster() {
   const go = new (Reflect.get(self, 'Go'))()
-  const response = await fetch('brokersim.wasm') // not streamed, because that needs the right Content-Type
-  if (!response.ok) throw new Error(`cannot load brokersim.wasm: status ${response.status}`)
-  const {instance} = await WebAssembly.instantiate(await response.arrayBuffer(), go.importObject)
+  const {instance} = await WebAssembly.instantiate(await download(), go.importObject)
   await go.run(instance)
 }
 

@@ -3,28 +3,109 @@
 package browser
 
 import (
+	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
 )
 
-// A cluster runs in the browser, from static files. Compiling it takes minutes without a warm cache, so only the
-// nightly checks run this test.
-func TestPlayground_FailsOver(t *testing.T) {
+// A cluster runs in the browser, from static files, for the viewer and for the course's tasks. Compiling it takes
+// minutes without a warm cache, so only the nightly checks run this test.
+func TestPlayground(t *testing.T) {
 	dir := t.TempDir()
 	build := exec.Command("go", "run", "./cmd/playground", dir)
 	build.Dir = "../.."
 	output, err := build.CombinedOutput()
 	require.NoError(t, err, "%s", output)
-	server := httptest.NewServer(http.StripPrefix("/class/", http.FileServer(http.Dir(dir))))
-	defer server.Close()
+	program, err := os.Stat(filepath.Join(dir, "brokersim.wasm.gz"))
+	require.NoError(t, err)
+	require.Less(t, program.Size(), int64(12<<20))
 
-	p := open(t, server.URL+"/class/", screens[0])
+	t.Run("viewer", func(t *testing.T) { failOverInViewer(t, dir) })
+	t.Run("tasks", func(t *testing.T) { solveTasks(t, dir) })
+}
+
+// servePlayground serves dir, and holds back the second half of the cluster's program until release is called. With
+// encoded, it declares the program's compression in a header, as some servers do.
+func servePlayground(t *testing.T, dir string, encoded bool) (address string, release func()) {
+	program, err := os.ReadFile(filepath.Join(dir, "brokersim.wasm.gz"))
+	require.NoError(t, err)
+	released, release := context.WithCancel(t.Context())
+	mux := http.NewServeMux()
+	mux.Handle("/class/", http.StripPrefix("/class/", http.FileServer(http.Dir(dir))))
+	mux.HandleFunc("/class/brokersim.wasm.gz", func(w http.ResponseWriter, _ *http.Request) {
+		if encoded {
+			w.Header().Set("Content-Encoding", "gzip")
+		}
+		w.Write(program[:len(program)/2])
+		<-released.Done()
+		w.Write(program[len(program)/2:])
+	})
+	server := httptest.NewServer(mux)
+	t.Cleanup(server.Close)
+	return server.URL + "/class/", release
+}
+
+func (t *tab) waitForHalfFullBar(selector string) {
+	t.t.Helper()
+	require.NoError(t.t, t.poll(fmt.Sprintf("(bar => bar?.position > 0.2 && bar.position < 0.9)(document.querySelector(%q))", selector)))
+}
+
+func solveTasks(t *testing.T, dir string) {
+	address, release := servePlayground(t, dir, false)
+	p := openCourse(t, address+"#log/summary", projector)
+	p.press(kb.PageDown)
+	p.waitForHalfFullBar("#loading progress")
+	p.requireReadable(projector, "loading")
+	release()
+	// Each button is followed by what the picture shows once it has had its effect.
+	for _, task := range []struct {
+		lesson string
+		moves  []string
+	}{
+		{"log", []string{"Block copying to broker 2", "nothing gets through", "Send a record", "2 C.*not committed", "Read all records", "Consumer A B"}},
+		{"failover", []string{"Crash broker 1", "leader: broker 2", "Crash broker 2", "leader: broker 3", "Start broker 1", "ISR: 1, 3", "Start broker 2", "ISR: 1, 2, 3"}},
+		{"acks", []string{"Crash broker 2", "crashed not in ISR", "Crash broker 3", "not in ISR.*not in ISR", "Send with acks=all", "refused", "Send with acks=1", "C ✓"}},
+		{"stale-leader", []string{"Cut off broker 1", "stale leader", "Send with acks=1", "lost", "Repair the network", "ISR: 1, 2, 3"}},
+		{"unclean", []string{"Crash broker 2", "ISR: 1 unclean", "Send with acks=all", "B ✓", "Crash broker 1", "offline", "Start broker 2", "lost"}},
+		{"consumers", []string{"Ann reads a record", "not processed A", "Ann saves her position", "committed offset", "Crash Ann", "crashed"}},
+	} {
+		p.goToStep(task.lesson + "/task")
+		p.waitFor(".picture", "Broker 1|Partition 0")
+		p.requireReadable(projector, task.lesson+"-1")
+		for move := range slices.Chunk(task.moves, 2) {
+			require.Empty(t, p.text("#feedback"), "before %q", move[0])
+			evaluate[bool](p, fmt.Sprintf("[...document.querySelectorAll('.buttons button')].find(b => b.textContent === %q).click(), true", move[0]))
+			p.waitFor(".picture", move[1])
+		}
+		p.waitFor("#feedback", "^Done")
+		p.requireReadable(projector, task.lesson+"-2")
+		p.do(chromedp.EmulateViewport(phone.width, phone.height))
+		p.requireReadable(phone, task.lesson+"-3")
+		p.do(chromedp.EmulateViewport(projector.width, projector.height))
+	}
+	p.goToStep("score")
+	require.Equal(t, 6, strings.Count(p.savedScore(), "\n    done\n"))
+
+	fromFolder := open(t, "file://"+filepath.Join(dir, "index.html")+"#log/task", phone)
+	fromFolder.waitFor("#feedback", "only from a web server")
+}
+
+func failOverInViewer(t *testing.T, dir string) {
+	site, release := servePlayground(t, dir, true)
+	p := open(t, site+"playground.html", screens[0])
+	p.waitForHalfFullBar("#download")
+	release()
 	p.waitFor("#bootstrap", "runs in this tab")
 	old := p.leaderInFocus()
 	p.press("w", "j")
@@ -41,7 +122,10 @@ func TestPlayground_FailsOver(t *testing.T) {
 	p.waitFor("#chapters", "Normal write")
 	p.press(kb.End)
 	require.Equal(t, "1000 acknowledged 1000 read 0 lost 0 duplicated", p.text("#score"))
+	require.False(t, evaluate[bool](p, "!!document.getElementById('download')"))
+	p.do(chromedp.Reload())
+	p.waitFor("#chapters", "Normal write")
 	for _, address := range p.requested() {
-		require.True(t, strings.HasPrefix(address, server.URL+"/class/"), address)
+		require.True(t, strings.HasPrefix(address, site), address)
 	}
 }

@@ -1,0 +1,50 @@
+package lessons
+
+import (
+	"crypto/sha256"
+	_ "embed"
+	"encoding/base64"
+	"encoding/json"
+	"slices"
+	"strings"
+)
+
+var (
+	//go:embed assets/course.html
+	skeleton string
+	//go:embed assets/course.css
+	style string
+	//go:embed assets/picture.js
+	pictureScript string
+	//go:embed assets/score.js
+	scoreScript string
+	//go:embed assets/task.js
+	taskScript string
+	//go:embed assets/course.js
+	courseScript string
+)
+
+// Page returns the course as one HTML page, whose Content-Security-Policy lets it request nothing from elsewhere.
+// Tasks need the files of the playground beside the page.
+func (c *Course) Page(withTasks bool) ([]byte, error) {
+	shown := Course{slices.Clone(c.Lessons), c.Terms}
+	if !withTasks {
+		for i := range shown.Lessons {
+			shown.Lessons[i].Task = nil
+		}
+	}
+	data, err := json.Marshal(shown) // it escapes "<", so the data cannot end its script element
+	if err != nil {
+		return nil, err
+	}
+	script := pictureScript + scoreScript + taskScript + courseScript
+	// A browser computes the hashes after it has replaced CRLF, which a checkout on Windows can contain.
+	style, script := strings.ReplaceAll(style, "\r\n", "\n"), strings.ReplaceAll(script, "\r\n", "\n")
+	policy := "default-src 'none'; img-src data:; worker-src 'self'; style-src " + cspHash(style) + "; script-src " + cspHash(script)
+	return []byte(strings.NewReplacer("{{policy}}", policy, "{{style}}", style, "{{course}}", string(data), "{{script}}", script).Replace(skeleton)), nil
+}
+
+func cspHash(text string) string {
+	hash := sha256.Sum256([]byte(text))
+	return "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"
+}

@@ -1,0 +1,145 @@
+package lessons
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// A task lets the student control a running cluster until it reaches a goal.
+type task struct {
+	Goal    string   `json:"goal"`
+	Hint    string   `json:"hint"`
+	Done    string   `json:"done"` // the explanation once the goal is reached
+	Note    string   `json:"note"`
+	Buttons []button `json:"buttons"`
+	Shows   []string `json:"shows"`
+
+	setup   setup
+	prepare action
+	reached func(State) bool
+}
+
+type button struct {
+	Label string `json:"label"`
+	does  action
+}
+
+const shortSessionNote = "The session timeout is 3 seconds here, and 9 by default in Kafka."
+
+// taskSetup returns a cluster whose failovers are quick enough for experiments.
+func taskSetup(replicas []int32, hides ...string) setup {
+	return setup{
+		replicas: replicas, hides: append(hides, "heartbeat"),
+		configs: []string{"broker.session.timeout.ms=3000", "broker.heartbeat.interval.ms=500"},
+	}
+}
+
+func crashAndStartButtons(brokers ...int32) (buttons []button) {
+	for _, id := range brokers {
+		buttons = append(buttons, button{fmt.Sprint("Crash broker ", id), crash(id)}, button{fmt.Sprint("Start broker ", id), restart(id)})
+	}
+	return buttons
+}
+
+func hasLostRecord(s State) bool {
+	return slices.ContainsFunc(s.Writes, func(w Write) bool { return w.Lost })
+}
+
+func logTask() *task {
+	shop := producer{acks: "all"}
+	return &task{
+		Goal: "Make the consumer read fewer records than the leader has.",
+		Hint: "When is a record in the leader's log, but not committed? Read last.",
+		Done: "A replica in the ISR lacked the record, so it was not committed, and the leader held it back.",
+		Buttons: []button{
+			{"Send a record", shop.send()}, {"Read all records", readAll()},
+			{"Block copying to broker 2", blockCopying(2)}, {"Repair the network", repair()},
+		},
+		setup: taskSetup([]int32{1, 2, 3}), prepare: shop.write(2),
+		reached: func(s State) bool {
+			leader := s.replica(s.Leader)
+			return s.Read != nil && leader.HighWatermark < int64(len(leader.Log)) && len(*s.Read) < len(leader.Log)
+		},
+	}
+}
+
+func failoverTask() *task {
+	return &task{
+		Goal:    "Make broker 3 the leader, and end with all three brokers in the ISR.",
+		Hint:    "The controller elects the first running replica of the ISR, in the order 1, 2, 3.",
+		Done:    "Broker 3 was elected when no broker before it could lead, and the others returned as its followers.",
+		Note:    shortSessionNote,
+		Buttons: crashAndStartButtons(1, 2, 3),
+		setup:   taskSetup([]int32{1, 2, 3}, "producer", "consumer", "committed", "high watermark"), prepare: producer{acks: "all"}.write(2),
+		reached: func(s State) bool {
+			return s.check("leader=3 isr=123 broker1=running broker2=running broker3=running") == nil
+		},
+	}
+}
+
+func acksTask() *task {
+	careful, hasty := producer{acks: "all", via: 1}, producer{acks: "1", via: 1}
+	return &task{
+		Goal:    "Get one record refused, and the very next one acknowledged, while the ISR is too small.",
+		Hint:    "min.insync.replicas is 2. Which writes does it apply to?",
+		Done:    "min.insync.replicas protects only writes with acks=all. A producer with acks=1 is still acknowledged with one copy.",
+		Note:    shortSessionNote,
+		Buttons: append([]button{{"Send with acks=all", careful.send()}, {"Send with acks=1", hasty.send()}}, crashAndStartButtons(2, 3)...),
+		setup:   taskSetup([]int32{1, 2, 3}, "consumer", "committed", "high watermark", "controller", "epoch"), prepare: inOrder(setMinISR(2), careful.write(1)),
+		reached: func(s State) bool {
+			n := len(s.Writes)
+			return n > 1 && s.Writes[n-2].Result == refused && s.Writes[n-1].Result == acknowledged && len(s.ISR) < s.MinISR
+		},
+	}
+}
+
+func staleLeaderTask() *task {
+	careful, hasty := producer{acks: "all", via: 1}, producer{acks: "1", via: 1}
+	return &task{
+		Goal: "Lose an acknowledged record without crashing anything. No broker may have it in the end.",
+		Hint: "Which acknowledgement can a stale leader give on its own?",
+		Done: "With acks=1, the stale leader acknowledged a record that only it had. It truncated that record when it returned.",
+		Note: shortSessionNote,
+		Buttons: []button{
+			{"Send with acks=all", careful.send()}, {"Send with acks=1", hasty.send()},
+			{"Cut off broker 1", isolate(1)}, {"Repair the network", repair()},
+		},
+		setup: taskSetup([]int32{1, 2, 3}, "consumer", "committed", "high watermark", "min.insync.replicas"), prepare: careful.write(2),
+		reached: func(s State) bool {
+			return slices.ContainsFunc(s.Writes, func(w Write) bool { return w.Lost && !strings.Contains(letters(s.replica(1).Log), w.Record) })
+		},
+	}
+}
+
+func uncleanTask() *task {
+	shop := producer{acks: "all"}
+	cluster := taskSetup([]int32{1, 2}, "consumer", "committed", "high watermark", "epoch", "min.insync.replicas")
+	cluster.unclean = true
+	return &task{
+		Goal:    "Lose a record that was acknowledged with acks=all.",
+		Hint:    "First get a record acknowledged that only one broker has.",
+		Done:    "The ISR had shrunk to one broker, and an unclean election chose the other. min.insync.replicas=2 would have refused that write.",
+		Note:    shortSessionNote,
+		Buttons: append(crashAndStartButtons(1, 2), button{"Send with acks=all", shop.send()}),
+		setup:   cluster, prepare: shop.write(1), reached: hasLostRecord,
+	}
+}
+
+func consumersTask() *task {
+	return &task{
+		Goal: "Make the group skip a record, so that it is never processed.",
+		Hint: "Ann saves the position after what she has read, whether or not she has processed it.",
+		Done: "Ann saved her position before the work, and crashed. The next consumer starts after the record. That is why consumers save afterwards.",
+		Buttons: []button{
+			{"Ann reads a record", poll("Ann", 1)}, {"Ann processes it", process("Ann")},
+			{"Ann saves her position", commit("Ann")}, {"Crash Ann", crashMember("Ann")},
+		},
+		setup:   setup{partitions: 1, replicas: []int32{1, 2, 3}, configs: []string{"group.initial.rebalance.delay.ms=0"}},
+		prepare: inOrder(producer{acks: "all"}.write(4), join("Ann"), until("owner0=Ann")),
+		reached: func(s State) bool {
+			ann := s.Members[0]
+			return ann.Crashed && s.Partitions[0].Committed > int64(len(ann.Processed))
+		},
+	}
+}
