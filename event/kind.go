@@ -114,6 +114,10 @@ const (
 	RocketMQAbandoned  Kind = "rocketmq.abandoned"   // no check-back has decided a half message: "checks"
 	RocketMQKilled     Kind = "rocketmq.killed"      // its connections, members and locks end
 	RocketMQStarted    Kind = "rocketmq.started"     // after a kill
+
+	// Two members of a "group" subscribe to the Topic in different ways, which loses messages on RocketMQ: "client" with
+	// "tags", and "other" with "otherTags". The tags are "" for a member that does not subscribe to the topic.
+	RocketMQSubscriptionsDiffer Kind = "rocketmq.subscriptions-differ"
 )
 
 // Events about replicas. The broker that hosts the replica emits these.

@@ -155,6 +155,8 @@ var narrations = map[Kind]func(Event) string{
 	RocketMQKilled:     func(Event) string { return "the RocketMQ gateway is killed" },
 	RocketMQStarted:    func(Event) string { return "the RocketMQ gateway starts again" },
 
+	RocketMQSubscriptionsDiffer: rocketMQSubscriptionsDiffer,
+
 	UnderMinISR: func(e Event) string {
 		return fmt.Sprintf("%s rejects writes with acks=all: its ISR is %s, and min.insync.replicas is %v", e.partition(), set(e.get("isr")), e.get("min"))
 	},

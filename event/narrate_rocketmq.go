@@ -20,3 +20,18 @@ func rocketMQAbandoned(e Event) string {
 	return fmt.Sprintf("RocketMQ group %v has not decided message %v for %s after %s: it is now in TRANS_CHECK_MAX_TIME_TOPIC",
 		e.get("group"), e.get("message"), e.partition(), e.count("checks", "check-back", "check-backs"))
 }
+
+func rocketMQSubscriptionsDiffer(e Event) string {
+	wish := func(key string) string {
+		if e.Data[key] == "" {
+			return "does not subscribe to it"
+		}
+		return fmt.Sprintf("subscribes to the tags %v", e.get(key))
+	}
+	return fmt.Sprintf("the members of RocketMQ group %v disagree about %s, so the group misses messages: %v %s, and %v %s; give each subscription its own group",
+		e.get("group"), e.Topic, e.get("client"), wish("tags"), e.get("other"), wish("otherTags"))
+}
+
+func init() {
+	rules[RocketMQSubscriptionsDiffer] = always("The members of a group divide the queues, and RocketMQ filters all of them by one subscription. So every member must have the same topics and tags.")
+}

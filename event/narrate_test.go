@@ -132,6 +132,7 @@ func sampleEvents() []Event {
 		{Kind: RocketMQAbandoned, Node: "rocketmq", Topic: "orders", Data: data{"group": "shop", "message": "7F02", "checks": 15}},
 		{Kind: RocketMQKilled, Node: "rocketmq"},
 		{Kind: RocketMQStarted, Node: "rocketmq"},
+		{Kind: RocketMQSubscriptionsDiffer, Node: "rocketmq", Topic: "orders", Part: -1, Data: data{"group": "billing", "client": "bob", "tags": "paid", "other": "ann", "otherTags": ""}},
 	}
 	for i := range events {
 		events[i].Seq = uint64(i + 1)
@@ -204,7 +205,7 @@ func TestNarratorIsQuietAboutInternalPartitions(t *testing.T) {
 	for _, kind := range []Kind{ShareLoaded, ShareReleased, ShareArchived, ShareDeadLetters, ShareReset, SharesWait} {
 		narrated[kind] = true
 	}
-	for _, kind := range []Kind{RocketMQRetry, RocketMQDeadLetter, RocketMQCheckBack, RocketMQAbandoned} {
+	for _, kind := range []Kind{RocketMQRetry, RocketMQDeadLetter, RocketMQCheckBack, RocketMQAbandoned, RocketMQSubscriptionsDiffer} {
 		narrated[kind] = true
 	}
 	for _, e := range sampleEvents() {
