@@ -99,6 +99,7 @@ func (c *Cluster) growInternalTopics() error {
 	}{
 		{metadata.OffsetsTopic, c.configs.OffsetsReplicationFactor}, {metadata.TransactionsTopic, c.configs.TransactionsReplicationFactor},
 		{metadata.ShareStateTopic, c.configs.ShareStateReplicationFactor}, {rocketmq.PendingTopic, rocketmq.Replicas},
+		{rocketmq.SettingsTopic, rocketmq.Replicas},
 	} {
 		if c.latestImage().TopicByName(t.name) == nil {
 			continue

@@ -3,11 +3,16 @@ package rocketmq
 // The requests about the members of groups and their locks. Clients divide the queues among themselves.
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"maps"
+	"slices"
 	"time"
 
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 
@@ -31,7 +36,7 @@ func jsonResponse(body any) (*remoting.Frame, error) {
 
 type subscriptionData struct {
 	Topic, SubString, ExpressionType string
-	SubVersion                       int64
+	SubVersion                       remoting.Int64
 }
 
 func (r *request) registration() (registration, error) {
@@ -39,12 +44,16 @@ func (r *request) registration() (registration, error) {
 		ClientID        string
 		ProducerDataSet []struct{ GroupName string }
 		ConsumerDataSet []struct {
-			GroupName           string
-			SubscriptionDataSet []subscriptionData
+			GroupName                                   string
+			ConsumeType, MessageModel, ConsumeFromWhere remoting.Scalar
+			SubscriptionDataSet                         []subscriptionData
 		}
 	}
 	r.fail(r.decodeBody(&body))
-	beat := registration{clientID: body.ClientID, producers: map[string]bool{}, consumers: map[string]map[string]subscription{}}
+	beat := registration{
+		clientID: body.ClientID, language: r.Language, version: r.Version,
+		producers: map[string]bool{}, consumers: map[string]map[string]subscription{}, styles: map[string]style{},
+	}
 	for _, p := range body.ProducerDataSet {
 		r.fail(checkGroup(p.GroupName))
 		beat.producers[p.GroupName] = true
@@ -53,9 +62,14 @@ func (r *request) registration() (registration, error) {
 		r.fail(checkGroup(c.GroupName))
 		topics := map[string]subscription{}
 		for _, s := range c.SubscriptionDataSet {
-			topics[s.Topic] = subscription{s.ExpressionType, s.SubString, s.SubVersion}
+			topics[s.Topic] = subscription{s.ExpressionType, s.SubString, int64(s.SubVersion)}
 		}
 		beat.consumers[c.GroupName] = topics
+		beat.styles[c.GroupName] = style{
+			c.ConsumeType.Name(pullConsumer, "CONSUME_PASSIVELY", "CONSUME_POP"), c.MessageModel.Name(broadcasting, "CLUSTERING"),
+			c.ConsumeFromWhere.Name("CONSUME_FROM_LAST_OFFSET", "CONSUME_FROM_LAST_OFFSET_AND_FROM_MIN_WHEN_BOOT_FIRST",
+				"CONSUME_FROM_MIN_OFFSET", "CONSUME_FROM_MAX_OFFSET", "CONSUME_FROM_FIRST_OFFSET", "CONSUME_FROM_TIMESTAMP"),
+		}
 	}
 	return beat, r.err
 }
@@ -65,10 +79,7 @@ func (c *conn) heartbeat(ctx context.Context, r *request) error {
 	if err != nil {
 		return err
 	}
-	c.g.mu.Lock()
-	joined, ok := c.g.members.register(c.id, beat)
-	c.g.rebalanceLocked(joined...)
-	c.g.mu.Unlock()
+	joined, ok := c.register(beat)
 	if !ok {
 		return r.malformed("the groups and subscriptions of a connection may have %d bytes; use more clients", maxRegistrationBytes)
 	}
@@ -79,6 +90,39 @@ func (c *conn) heartbeat(ctx context.Context, r *request) error {
 		}
 	}
 	return err
+}
+
+// register is members.register. It also reports a member whose new subscriptions differ from those of its group.
+func (c *conn) register(beat registration) (joined []string, ok bool) {
+	g := c.g
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	before := cmp.Or(g.members[c.id], &registration{})
+	if joined, ok = g.members.register(c.id, beat); !ok {
+		return nil, false
+	}
+	for _, group := range slices.Sorted(maps.Keys(beat.consumers)) {
+		g.subscriptions.update(group, beat.consumers[group])
+		if old, known := before.consumers[group]; known && maps.Equal(old, beat.consumers[group]) {
+			continue
+		}
+		if d, found := g.members.disagreement(c.id, group); found {
+			g.reportDisagreement(group, d)
+		}
+	}
+	g.rebalanceLocked(joined...)
+	return joined, true
+}
+
+// reportDisagreement emits an event, once for each group, topic and pair of filters.
+func (g *Gateway) reportDisagreement(group string, d disagreement) {
+	short := func(text string) string { return fmt.Sprintf("%.200s", text) } // the event log keeps them
+	topic, tags, otherTags := short(kafkaName(d.topic)), short(d.tags), short(d.otherTags)
+	g.cfg.Events.Emit(event.Event{
+		Kind: event.RocketMQSubscriptionsDiffer, Node: Node, Topic: topic, Part: -1,
+		Once: event.Key(fmt.Sprintf("subscriptions/%q/%q/%q/%q", group, topic, min(tags, otherTags), max(tags, otherTags))),
+		Data: map[string]any{"group": group, "client": short(d.client), "tags": tags, "other": short(d.other), "otherTags": otherTags},
+	})
 }
 
 func (c *conn) unregister(r *request) {
@@ -100,7 +144,14 @@ func (g *Gateway) disconnected(c *conn) {
 // 20 seconds anyway.
 func (g *Gateway) rebalanceLocked(groups ...string) {
 	for _, group := range groups {
-		for _, id := range g.members.consumersOf(group) {
+		conns := g.members.consumersOf(group)
+		if len(conns) == 0 {
+			delete(g.subscriptions, group)
+		}
+		if !g.settings.group(group).NotifyOthers {
+			continue
+		}
+		for _, id := range conns {
 			g.conns[id].notify(&remoting.Frame{Code: remoting.MembersChanged, Fields: remoting.Fields{"consumerGroup": group}})
 		}
 	}
@@ -116,15 +167,14 @@ func (c *conn) listMembers(r *request) (*remoting.Frame, error) {
 	return jsonResponse(map[string]any{"consumerIdList": ids})
 }
 
-// producerOf returns a connection of the producer group, or nil. Successive turns get different connections.
-func (g *Gateway) producerOf(group string, turn int) *conn {
+// producersOf returns the connections of a producer group, oldest first.
+func (g *Gateway) producersOf(group string) (conns []*conn) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	ids := g.members.producersOf(group)
-	if len(ids) == 0 {
-		return nil
+	for _, id := range g.members.producersOf(group) {
+		conns = append(conns, g.conns[id])
 	}
-	return g.conns[ids[turn%len(ids)]]
+	return conns
 }
 
 func (g *Gateway) consumesInOrder(group string) bool {
@@ -136,13 +186,15 @@ func (g *Gateway) consumesInOrder(group string) bool {
 // maxClientIDBytes limits the client id that a lock keeps.
 const maxClientIDBytes = 1024
 
+// A messageQueue is a queue in the JSON of a request or a response.
+type messageQueue struct {
+	Topic      string         `json:"topic"`
+	BrokerName string         `json:"brokerName"`
+	QueueID    remoting.Int32 `json:"queueId"`
+}
+
 // lock locks or unlocks queues.
 func (c *conn) lock(r *request) (*remoting.Frame, error) {
-	type messageQueue struct {
-		Topic      string `json:"topic"`
-		BrokerName string `json:"brokerName"`
-		QueueID    int32  `json:"queueId"`
-	}
 	var body struct {
 		ConsumerGroup, ClientID string
 		MQSet                   []messageQueue
@@ -161,7 +213,7 @@ func (c *conn) lock(r *request) (*remoting.Frame, error) {
 	locked := []messageQueue{}
 	c.g.mu.Lock()
 	for _, q := range body.MQSet {
-		key := lockKey{body.ConsumerGroup, queue{q.Topic, q.QueueID}}
+		key := groupQueue{body.ConsumerGroup, queue{q.Topic, int32(q.QueueID)}}
 		if r.Code == remoting.Unlock {
 			c.g.locks.release(key, body.ClientID)
 		} else if c.g.locks.acquire(key, body.ClientID, time.Now()) {

@@ -6,21 +6,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 
-// routeFormat has no spaces, because the Go client splits brokerAddrs by hand.
-const routeFormat = `{"brokerDatas":[{"cluster":"DefaultCluster","brokerName":%[1]q,"brokerAddrs":{"0":%[2]q}}],` +
-	`"queueDatas":[{"brokerName":%[1]q,"readQueueNums":%[3]d,"writeQueueNums":%[3]d,"perm":6,"topicSysFlag":0}],"filterServerTable":{}}`
+// brokerFormat and routeFormat have no spaces, because the Go client splits brokerAddrs by hand.
+const (
+	brokerFormat = `{"cluster":"` + clusterName + `","brokerName":"` + brokerName + `","brokerAddrs":{"0":%q}}`
+	routeFormat  = `{"brokerDatas":[` + brokerFormat + `],"queueDatas":[{"brokerName":"` + brokerName +
+		`","readQueueNums":%d,"writeQueueNums":%d,"perm":%d,"topicSysFlag":0}],"filterServerTable":{}}`
+)
 
 // route responds as the name server. Every route names the gateway as the only broker.
 func (c *conn) route(ctx context.Context, r *request) (*remoting.Frame, error) {
@@ -28,43 +29,21 @@ func (c *conn) route(ctx context.Context, r *request) (*remoting.Frame, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	queues := templateQueues
+	t := topicSettings{Perm: mayRead | mayWrite, ReadQueues: templateQueues, WriteQueues: templateQueues}
 	if topic != templateTopic || !c.g.cfg.AutoCreate {
 		info, err := c.g.store.refresh(ctx, topic)
 		// RocketMQ creates a retry topic at the first heartbeat, so clients find it only 30 seconds later.
 		if errors.Is(err, errNoTopic) && strings.HasPrefix(topic, retryPrefix) && !c.g.cfg.Strict {
 			info, err = c.g.store.ensure(ctx, topic, 1)
 		}
-		if err != nil {
+		switch {
+		case err == nil:
+			t = c.g.settings.topic(topic, info)
+		case topic != clusterName || !errors.Is(err, errNoTopic): // tools find the brokers by the route of the cluster's name
 			return nil, err
 		}
-		queues = len(info.leaders)
 	}
-	addr := c.nc.LocalAddr().String()
-	if _, port, err := net.SplitHostPort(addr); err == nil && c.g.cfg.Advertise != "" {
-		addr = net.JoinHostPort(c.g.cfg.Advertise, port)
-	}
-	return &remoting.Frame{Body: fmt.Appendf(nil, routeFormat, brokerName, addr, queues)}, nil
-}
-
-// createTopic creates a topic, or adds queues to it.
-func (c *conn) createTopic(ctx context.Context, r *request) error {
-	topic, queues := r.topic("topic"), int32(max(r.number("writeQueueNums", 32), r.numberOr("readQueueNums", 32, 0)))
-	if r.err != nil {
-		return r.err
-	}
-	if queues < 1 {
-		return r.malformed("a topic needs at least one queue")
-	}
-	info, err := c.g.store.ensure(ctx, topic, queues)
-	if err != nil {
-		return err
-	}
-	if len(info.leaders) > int(queues) {
-		why := fmt.Sprintf("it has %d queues, and queues cannot be removed", len(info.leaders))
-		return &rejection{remoting.SystemError, "the change of RocketMQ topic " + topic, why}
-	}
-	return c.g.store.grow(ctx, topic, queues)
+	return &remoting.Frame{Body: fmt.Appendf(nil, routeFormat, c.address(), t.ReadQueues, t.WriteQueues, t.Perm)}, nil
 }
 
 // longFields has the names of the fields that SendShortFields and SendBatch call "a" to "m".
@@ -73,8 +52,8 @@ var longFields = [...]string{
 	"flag", "properties", "reconsumeTimes", "unitMode", "maxReconsumeTimes", "batch",
 }
 
-// messages returns the messages of a send request, and whether they are a batch.
-func (r *request) messages() (all []remoting.Message, batch bool, err error) {
+// body gives the fields of a send request their long names. It returns its decompressed body, and whether that is a batch.
+func (r *request) body() (body []byte, batch bool, err error) {
 	if r.Code != remoting.Send {
 		short := r.Fields
 		r.Fields = make(remoting.Fields, len(longFields))
@@ -82,32 +61,47 @@ func (r *request) messages() (all []remoting.Message, batch bool, err error) {
 			r.Fields[name] = short[string(rune('a'+i))]
 		}
 	}
-	q, sysFlag, born := r.queue(), r.numberOr("sysFlag", 32, 0), r.numberOr("bornTimestamp", 64, 0)
-	flag, attempts := r.numberOr("flag", 32, 0), r.numberOr("reconsumeTimes", 32, 0)
+	sysFlag := r.numberOr("sysFlag", 32, 0)
 	if r.err != nil {
 		return nil, false, r.err
 	}
-	if len(r.Fields["properties"]) > remoting.MaxPropertiesBytes {
-		return nil, false, illegalMessage("its properties have more than %d bytes; move data to the body", remoting.MaxPropertiesBytes)
+	if body, err = remoting.Decompress(r.Body, int32(sysFlag)); err != nil {
+		return nil, false, illegalMessage("%v", err)
 	}
-	body, err := remoting.Decompress(r.Body, int32(sysFlag))
-	if batch = r.Code == remoting.SendBatch || r.Fields["batch"] == "true"; err == nil && batch {
+	return body, r.Code == remoting.SendBatch || r.flagOr("batch", false), nil
+}
+
+// messages returns the messages of a send request.
+func (r *request) messages(body []byte, batch bool) (all []remoting.Message, err error) {
+	q, born := r.queue(), r.numberOr("bornTimestamp", 64, 0)
+	flag, attempts := r.numberOr("flag", 32, 0), r.numberOr("reconsumeTimes", 32, 0)
+	if r.err != nil {
+		return nil, r.err
+	}
+	if len(r.Fields["properties"]) > remoting.MaxPropertiesBytes {
+		return nil, illegalMessage("its properties have more than %d bytes; move data to the body", remoting.MaxPropertiesBytes)
+	}
+	if batch {
 		all, err = remoting.ParseBatch(body)
 	} else {
 		all = []remoting.Message{{Flag: int32(flag), Properties: remoting.ParseProperties(r.Fields["properties"]), Body: body}}
 	}
 	if err != nil {
-		return nil, false, illegalMessage("%v", err)
+		return nil, illegalMessage("%v", err)
 	}
 	for i := range all {
 		m := &all[i]
 		m.Topic, m.Queue, m.Born, m.Attempts = q.topic, max(q.id, 0), born, int32(attempts) // queue -1 lets the broker choose
 		if err := checkProperties(m.Properties); err != nil {
-			return nil, false, err
+			return nil, err
 		}
 	}
-	return all, batch, nil
+	return all, nil
 }
+
+// manyMessagesBytes is the size from which batches are stored one at a time. Small messages take many times their size
+// in memory.
+const manyMessagesBytes = 256 << 10
 
 func (c *conn) send(ctx context.Context, r *request) (*remoting.Frame, error) {
 	select {
@@ -116,67 +110,96 @@ func (c *conn) send(ctx context.Context, r *request) (*remoting.Frame, error) {
 	case <-ctx.Done():
 		return nil, errors.New("too many sends are waiting for the brokers")
 	}
-	all, batch, err := r.messages()
+	body, batch, err := r.body()
+	if err != nil {
+		return nil, err
+	}
+	if batch && len(body) >= manyMessagesBytes {
+		select {
+		case c.g.largeBatch <- struct{}{}:
+			defer func() { <-c.g.largeBatch }()
+		case <-ctx.Done():
+			return nil, errors.New("too many large batches are waiting for the brokers")
+		}
+	}
+	all, err := r.messages(body, batch)
 	if err != nil {
 		return nil, err
 	}
 	q := queue{all[0].Topic, all[0].Queue}
-	queues, maxAttempts := r.numberOr("defaultTopicQueueNums", 32, 4), r.numberOr("maxReconsumeTimes", 32, defaultMaxAttempts)
+	group, isRetry := strings.CutPrefix(q.topic, retryPrefix)
+	var resp *remoting.Frame
+	switch {
+	case isRetry && batch:
+		return nil, illegalMessage("a retry topic takes no batch; send the messages one by one")
+	case isRetry:
+		resp, err = c.sendRetry(ctx, r, all[0], group)
+	default:
+		resp, err = c.sendToQueue(ctx, r, q, all, batch)
+	}
+	if err == nil {
+		c.g.mu.Lock()
+		c.g.progress.noteSend(q.topic, len(all), time.Now())
+		c.g.mu.Unlock()
+	}
+	return resp, err
+}
+
+// sendRetry stores a message that a consumer sends to its retry topic because SendBack has failed. Java's ordered
+// consumer gives a message up that way.
+func (c *conn) sendRetry(ctx context.Context, r *request, m remoting.Message, group string) (*remoting.Frame, error) {
+	maxAttempts := r.numberOr("maxReconsumeTimes", 32, int64(c.g.settings.group(group).MaxAttempts))
+	m.Queue = 0
+	p, err := c.g.cfg.Timings.place(m, time.Now())
+	if r.fail(err); r.err != nil {
+		return nil, r.err
+	}
+	if int64(p.Attempts) > maxAttempts || c.g.consumesInOrder(group) {
+		p = deadLetter(p.Message, group)
+	}
+	at, err := c.g.putFailed(ctx, p, group)
+	return c.sendResponse(p.Message, at), err
+}
+
+func (c *conn) sendToQueue(ctx context.Context, r *request, q queue, all []remoting.Message, batch bool) (*remoting.Frame, error) {
+	queues := r.numberOr("defaultTopicQueueNums", 32, 4)
 	if r.err != nil {
 		return nil, r.err
 	}
-	group, isRetry := strings.CutPrefix(q.topic, retryPrefix)
-	if isRetry {
-		q.id, all[0].Queue = 0, 0
-	} else if err := c.prepareQueue(ctx, q, int32(min(max(queues, 1), templateQueues))); err != nil {
+	info, err := c.prepareQueue(ctx, q, int32(min(max(queues, 1), templateQueues)))
+	if err != nil {
 		return nil, err
 	}
+	if c.g.settings.topic(q.topic, info).Perm&mayWrite == 0 {
+		return nil, forbidden("a send to RocketMQ topic "+q.topic, "the topic is not writable; give it the permission 6 with mqadmin updateTopic")
+	}
 	if batch {
-		if isRetry {
-			return nil, illegalMessage("a retry topic takes no batch; send the messages one by one")
-		}
-		return c.sendBatch(ctx, q, all)
+		return c.sendBatch(ctx, q, info, all)
 	}
 	p, err := c.g.cfg.Timings.place(all[0], time.Now())
 	if err != nil {
 		return nil, err
 	}
-	var offset int64
-	if isRetry {
-		// A consumer sends to its retry topic if SendBack has failed. Java's ordered consumer gives a message up that way.
-		if int64(p.Attempts) > maxAttempts || c.g.consumesInOrder(group) {
-			p = deadLetter(p.Message, group)
-		}
-		offset, err = c.g.putFailed(ctx, p, group)
-	} else {
-		offset, err = c.g.put(ctx, p)
-	}
-	if err != nil {
-		return nil, err
-	}
-	resp := sendResponse(q, offset, remoting.MessageID(c.host, physicalOffset(q, offset, "")))
-	if p.producerGroup != "" {
-		resp.Fields["transactionId"] = p.Properties[idProperty]
-	}
-	return resp, nil
+	at, err := c.g.put(ctx, p, info)
+	return c.sendResponse(p.Message, at), err
 }
 
 // prepareQueue checks that a queue exists. It first creates a missing topic, if the cluster allows that.
-func (c *conn) prepareQueue(ctx context.Context, q queue, queues int32) error {
+func (c *conn) prepareQueue(ctx context.Context, q queue, queues int32) (*topicInfo, error) {
 	if q.topic == templateTopic {
-		return illegalMessage("%s only describes the topics that sends create; choose another topic", templateTopic)
+		return nil, illegalMessage("%s only describes the topics that sends create; choose another topic", templateTopic)
 	}
-	_, err := c.g.store.queue(ctx, q)
+	info, err := c.g.store.queue(ctx, q)
 	if errors.Is(err, errNoTopic) && c.g.cfg.AutoCreate {
 		if _, err = c.g.store.ensure(ctx, q.topic, queues); err == nil {
-			_, err = c.g.store.queue(ctx, q)
+			return c.g.store.queue(ctx, q)
 		}
 	}
-	return err
+	return info, err
 }
 
 // sendBatch appends messages at consecutive offsets. As in RocketMQ, a batch is neither delayed nor transactional.
-func (c *conn) sendBatch(ctx context.Context, q queue, all []remoting.Message) (*remoting.Frame, error) {
+func (c *conn) sendBatch(ctx context.Context, q queue, info *topicInfo, all []remoting.Message) (*remoting.Frame, error) {
 	records := make([]*kgo.Record, len(all))
 	for i, m := range all {
 		records[i] = toRecord(m)
@@ -186,63 +209,74 @@ func (c *conn) sendBatch(ctx context.Context, q queue, all []remoting.Message) (
 	}
 	ids := make([]string, len(all))
 	for i, r := range records {
-		ids[i] = remoting.MessageID(c.host, physicalOffset(q, r.Offset, ""))
+		ids[i] = remoting.MessageID(c.host, info.physicalOffset(q.id, r.Offset))
 	}
-	return sendResponse(q, records[0].Offset, strings.Join(ids, ",")), nil
+	resp := c.sendResponse(remoting.Message{Queue: q.id}, receipt{offset: records[0].Offset})
+	resp.Fields["msgId"] = strings.Join(ids, ",")
+	return resp, nil
 }
 
-func sendResponse(q queue, offset int64, id string) *remoting.Frame {
-	return &remoting.Frame{Fields: remoting.Fields{"msgId": id, "queueId": decimal(int64(q.id)), "queueOffset": decimal(offset)}}
+// A receipt says where a message is stored: in its queue or, if it has to wait, in PendingTopic.
+type receipt struct{ offset, physical int64 }
+
+func (c *conn) sendResponse(m remoting.Message, at receipt) *remoting.Frame {
+	resp := &remoting.Frame{Fields: remoting.Fields{
+		"msgId": remoting.MessageID(c.host, at.physical), "queueId": decimal(int64(m.Queue)), "queueOffset": decimal(at.offset),
+		regionProperty: regionName, traceProperty: "true",
+	}}
+	if id := m.Properties[idProperty]; id != "" {
+		resp.Fields["transactionId"] = id
+	}
+	return resp
 }
 
-// put stores a message, and returns its offset: in its queue or, if it has to wait, in PendingTopic.
-func (g *Gateway) put(ctx context.Context, p placement) (int64, error) {
+// put stores a message for the topic that info describes.
+func (g *Gateway) put(ctx context.Context, p placement, info *topicInfo) (receipt, error) {
 	if p.waits {
 		return g.scheduler.hold(ctx, p)
 	}
 	r := toRecord(p.Message)
 	if err := g.store.append(ctx, p.Topic, []*kgo.Record{r}, nil); err != nil {
-		return 0, err
+		return receipt{}, err
 	}
-	return r.Offset, nil
+	return receipt{r.Offset, info.physicalOffset(p.Queue, r.Offset)}, nil
 }
 
 // putFailed is put for a retry or a dead letter of the group.
-func (g *Gateway) putFailed(ctx context.Context, p placement, group string) (int64, error) {
+func (g *Gateway) putFailed(ctx context.Context, p placement, group string) (receipt, error) {
 	if err := checkTopic(p.Topic); err != nil {
-		return 0, err
+		return receipt{}, err
 	}
-	if _, err := g.store.ensure(ctx, p.Topic, 1); err != nil {
-		return 0, err
-	}
-	offset, err := g.put(ctx, p)
+	info, err := g.store.ensure(ctx, p.Topic, 1)
 	if err != nil {
-		return 0, err
+		return receipt{}, err
+	}
+	at, err := g.put(ctx, p, info)
+	if err != nil {
+		return receipt{}, err
 	}
 	kind, data := event.RocketMQDeadLetter, map[string]any{"group": group, "message": eventID(p.Message), "attempts": int(p.Attempts)}
 	if strings.HasPrefix(p.Topic, retryPrefix) {
 		kind, data["delay"] = event.RocketMQRetry, p.delay
 	}
 	g.emit(kind, queue{p.Topic, p.Queue}, data)
-	return offset, nil
+	return at, nil
 }
 
-// sendBack schedules a retry of a message that a consumer has failed to process. The request only names the message.
+// sendBack schedules a retry of a message that a consumer has failed to process. Only the physical offset names the
+// message, because a listener may have changed the topic that the request has. After an error the client sends its own copy.
 func (c *conn) sendBack(ctx context.Context, r *request) error {
-	group := r.group("group")
-	q, offset := locate(r.number("offset", 64), r.topic("originTopic"), group)
-	level, maxAttempts := r.numberOr("delayLevel", 32, 0), r.numberOr("maxReconsumeTimes", 32, defaultMaxAttempts)
-	if r.fail(checkTopic(q.topic)); r.err != nil {
+	group, physical := r.group("group"), r.number("offset", 64)
+	settings := c.g.settings.group(group)
+	level, maxAttempts := r.numberOr("delayLevel", 32, 0), r.numberOr("maxReconsumeTimes", 32, int64(settings.MaxAttempts))
+	if r.err != nil || settings.RetryQueues <= 0 {
 		return r.err
 	}
-	f, err := c.g.store.fetch(ctx, q, offset, 1, 0)
-	if err != nil && !errors.Is(err, kerr.OffsetOutOfRange) {
+	m, err := c.g.store.messageAt(ctx, physical)
+	if err != nil {
 		return err
 	}
-	if len(f.records) == 0 || f.records[0].Offset != offset {
-		return fmt.Errorf("queue %d of %s has no message at offset %d", q.id, q.topic, offset) // the client then sends its own copy
-	}
-	p := c.g.cfg.Timings.placeFailed(f.message(0, q, group), group, level, maxAttempts)
+	p := c.g.cfg.Timings.placeFailed(m, remoting.MessageID(c.host, physical), group, level, maxAttempts)
 	_, err = c.g.putFailed(ctx, p, group)
 	return err
 }
@@ -269,10 +303,11 @@ func (c *conn) endTransaction(ctx context.Context, r *request) error {
 }
 
 // checkRequest returns the request that asks a producer about a half message, whose offset is that in PendingTopic.
-func checkRequest(m remoting.Message, host netip.AddrPort) *remoting.Frame {
-	m.Physical = m.Offset
+// Check-backs count from 1.
+func checkRequest(m remoting.Message, check int, host netip.AddrPort) *remoting.Frame {
+	m.Properties[checksProperty] = decimal(int64(check))
 	id := m.Properties[idProperty]
-	return &remoting.Frame{Code: remoting.CheckTransaction, Body: m.Append(nil, host), Fields: remoting.Fields{
+	return &remoting.Frame{Code: remoting.CheckTransaction, Body: appendForClient(nil, m, host), Fields: remoting.Fields{
 		"tranStateTableOffset": decimal(m.Offset), "commitLogOffset": decimal(m.Physical), "topic": m.Topic, "bname": brokerName,
 		"msgId": id, "transactionId": id, "offsetMsgId": remoting.MessageID(host, m.Physical),
 	}}

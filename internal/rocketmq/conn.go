@@ -104,6 +104,15 @@ func (c *conn) read(running *sync.WaitGroup) error {
 	}
 }
 
+// address returns the gateway's address for the client of this connection.
+func (c *conn) address() string {
+	addr := c.nc.LocalAddr().String()
+	if _, port, err := net.SplitHostPort(addr); err == nil && c.g.cfg.Advertise != "" {
+		return net.JoinHostPort(c.g.cfg.Advertise, port)
+	}
+	return addr
+}
+
 func (c *conn) reportUnreadable(err error) {
 	switch {
 	case errors.Is(err, remoting.ErrGRPC):
@@ -163,7 +172,11 @@ func (c *conn) notify(f *remoting.Frame) (sent bool) {
 // respond handles a request. Except for a pull, it continues if the connection ends: a client that shuts down closes
 // the connection right after its last commit.
 func (c *conn) respond(f *remoting.Frame) {
-	ctx, cancel := context.WithTimeout(c.g.life, requestTimeout)
+	timeout := requestTimeout
+	if _, ok := adminHandlers[f.Code]; ok {
+		timeout = adminTimeout
+	}
+	ctx, cancel := context.WithTimeout(c.g.life, timeout)
 	defer cancel()
 	req := &request{Frame: f}
 	resp, err := c.handle(ctx, req)
@@ -174,6 +187,8 @@ func (c *conn) respond(f *remoting.Frame) {
 		resp = &remoting.Frame{Code: r.code, Remark: r.Error()}
 	case errors.Is(err, errNoTopic):
 		resp = &remoting.Frame{Code: remoting.NoSuchTopic, Remark: err.Error()}
+	case errors.Is(err, errNoMessage):
+		resp = &remoting.Frame{Code: remoting.SystemError, Remark: err.Error()}
 	case err != nil:
 		resp = &remoting.Frame{Code: remoting.NotAvailable, Remark: err.Error()}
 	case resp == nil:
@@ -194,11 +209,15 @@ func (c *conn) respond(f *remoting.Frame) {
 
 // handle returns the response to a request. nil stands for success without fields.
 func (c *conn) handle(ctx context.Context, r *request) (*remoting.Frame, error) {
+	if err := c.g.settings.await(ctx); err != nil {
+		return nil, err
+	}
+	if handler, ok := adminHandlers[r.Code]; ok {
+		return handler(c, ctx, r)
+	}
 	switch r.Code {
 	case remoting.Route:
 		return c.route(ctx, r)
-	case remoting.CreateTopic:
-		return nil, c.createTopic(ctx, r)
 	case remoting.Send, remoting.SendShortFields, remoting.SendBatch:
 		return c.send(ctx, r)
 	case remoting.SendBack:

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"time"
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/clock"
@@ -23,27 +24,32 @@ type Config struct {
 	Advertise  string // the host in routes; "": the address that the client has connected to
 	Timings    Timings
 	AutoCreate bool // a send creates a topic that is missing
-	Strict     bool // a retry topic is created as late as in RocketMQ
+	Strict     bool // retry topics, subscriptions and the size of a pull are as strict as in RocketMQ
 	Events     event.Sink
 	Logger     *slog.Logger
 }
 
 // A Gateway serves RocketMQ's clients on one listener.
 type Gateway struct {
-	cfg       Config
-	listener  net.Listener
-	life      context.Context
-	end       context.CancelFunc
-	running   sync.WaitGroup // counts the accept loop, the scheduler and the connections
-	store     *store
-	offsets   *offsets
-	scheduler *scheduler
-	sends     chan struct{} // a slot for each send in progress
+	cfg        Config
+	listener   net.Listener
+	life       context.Context
+	end        context.CancelFunc
+	running    sync.WaitGroup // counts the accept loop, the scheduler, the load of the settings and the connections
+	store      *store
+	offsets    *offsets
+	scheduler  *scheduler
+	settings   *settings
+	started    time.Time
+	sends      chan struct{} // a slot for each send in progress
+	largeBatch chan struct{} // one slot, for a batch that may have very many messages
 
-	mu      sync.Mutex
-	conns   map[int64]*conn
-	members members
-	locks   locks
+	mu            sync.Mutex
+	conns         map[int64]*conn
+	members       members
+	locks         locks
+	subscriptions groupSubscriptions
+	progress      progress
 }
 
 // maxSends limits the sends in progress, each of which may hold a decompressed body. Further ones wait.
@@ -51,7 +57,10 @@ const maxSends = 256
 
 // Start starts a gateway, which owns the listener unless Start fails. It does not wait for the brokers.
 func Start(cfg Config, l net.Listener) (*Gateway, error) {
-	g := &Gateway{cfg: cfg, listener: l, sends: make(chan struct{}, maxSends), conns: map[int64]*conn{}, members: members{}}
+	g := &Gateway{
+		cfg: cfg, listener: l, started: time.Now(), sends: make(chan struct{}, maxSends), largeBatch: make(chan struct{}, 1),
+		conns: map[int64]*conn{}, members: members{}, subscriptions: groupSubscriptions{}, progress: newProgress(),
+	}
 	g.life, g.end = context.WithCancel(context.Background())
 	var err error
 	if g.store, err = newStore(g.life, &g.cfg); err != nil {
@@ -59,7 +68,8 @@ func Start(cfg Config, l net.Listener) (*Gateway, error) {
 		return nil, err
 	}
 	g.offsets = &offsets{store: g.store, groups: map[string]*groupCommits{}}
-	g.scheduler = newScheduler(g)
+	g.scheduler, g.settings = newScheduler(g), newSettings(g.store)
+	g.running.Go(func() { g.settings.load(g.life) })
 	g.running.Go(func() { g.scheduler.run(g.life) })
 	g.running.Go(g.accept)
 	return g, nil

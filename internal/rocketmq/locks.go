@@ -14,13 +14,8 @@ const (
 
 // locks holds the locks with which the ordered consumers of a group keep each other out of a queue.
 type locks struct {
-	held  map[lockKey]lock
+	held  map[groupQueue]lock
 	swept time.Time // when the expired locks were last removed
-}
-
-type lockKey struct {
-	group string
-	queue
 }
 
 type lock struct {
@@ -29,9 +24,9 @@ type lock struct {
 }
 
 // acquire takes or renews a lock, and reports whether the client has it now.
-func (ls *locks) acquire(key lockKey, clientID string, now time.Time) bool {
+func (ls *locks) acquire(key groupQueue, clientID string, now time.Time) bool {
 	if now.Sub(ls.swept) >= time.Second {
-		maps.DeleteFunc(ls.held, func(_ lockKey, l lock) bool { return !now.Before(l.expires) })
+		maps.DeleteFunc(ls.held, func(_ groupQueue, l lock) bool { return !now.Before(l.expires) })
 		ls.swept = now
 	}
 	l, exists := ls.held[key]
@@ -39,13 +34,13 @@ func (ls *locks) acquire(key lockKey, clientID string, now time.Time) bool {
 		return false
 	}
 	if ls.held == nil {
-		ls.held = map[lockKey]lock{}
+		ls.held = map[groupQueue]lock{}
 	}
 	ls.held[key] = lock{clientID, now.Add(lockLifetime)}
 	return true
 }
 
-func (ls *locks) release(key lockKey, clientID string) {
+func (ls *locks) release(key groupQueue, clientID string) {
 	if ls.held[key].clientID == clientID {
 		delete(ls.held, key)
 	}

@@ -11,7 +11,18 @@ type registration struct {
 	clientID  string
 	producers map[string]bool                    // by group
 	consumers map[string]map[string]subscription // by group and topic
+	styles    map[string]style                   // by consumer group
+	language  string
+	version   int32
 }
+
+// A style says how a client consumes, in RocketMQ's names. A part is "" if the client has not named it.
+type style struct{ consumeType, model, from string }
+
+const (
+	pullConsumer = "CONSUME_ACTIVELY"
+	broadcasting = "BROADCASTING"
+)
 
 type subscription struct {
 	kind, expression string
@@ -25,11 +36,13 @@ type members map[int64]*registration
 // joined with it. As in RocketMQ, a client does not leave a group by omitting it. ok is false if the connection would
 // have registered more than maxRegistrationBytes.
 func (ms members) register(conn int64, beat registration) (joined []string, ok bool) {
-	r := registration{clientID: beat.clientID, producers: map[string]bool{}, consumers: map[string]map[string]subscription{}}
+	r := beat
+	r.producers, r.consumers, r.styles = map[string]bool{}, map[string]map[string]subscription{}, map[string]style{}
 	old := cmp.Or(ms[conn], &registration{})
 	for _, from := range []*registration{old, &beat} {
 		maps.Copy(r.producers, from.producers)
 		maps.Copy(r.consumers, from.consumers)
+		maps.Copy(r.styles, from.styles)
 	}
 	if r.size() > maxRegistrationBytes {
 		return nil, false
@@ -67,6 +80,7 @@ func (ms members) leave(conn int64, producerGroup, consumerGroup string) (left b
 		_, left = r.consumers[consumerGroup]
 		delete(r.producers, producerGroup)
 		delete(r.consumers, consumerGroup)
+		delete(r.styles, consumerGroup)
 	}
 	return left
 }

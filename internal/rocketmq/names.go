@@ -1,6 +1,8 @@
 package rocketmq
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"strings"
 
@@ -19,7 +21,12 @@ const (
 	// PendingTopic holds the delayed and half messages. It is compacted and has one partition.
 	PendingTopic = "__rocketmq_pending"
 
-	brokerName = "broker-a"
+	// SettingsTopic holds what an operator has set for topics and groups. It is like PendingTopic, but is created on demand.
+	SettingsTopic = "__rocketmq_settings"
+
+	brokerName  = "broker-a"
+	clusterName = "DefaultCluster"
+	regionName  = "DefaultRegion"
 )
 
 // A queue is one partition of a topic.
@@ -28,20 +35,36 @@ type queue struct {
 	id    int32
 }
 
-// kafkaName returns the name of a topic in the cluster. Kafka's names have no "%", and RocketMQ's have no ".".
-func kafkaName(topic string) string { return strings.ReplaceAll(topic, "%", ".") }
+// barInKafka stands for "|" in the name of a Kafka topic.
+const barInKafka = ".7C."
+
+// kafkaName returns the name of a topic in the cluster. Kafka's names have no "%" and no "|", and RocketMQ's have no ".".
+func kafkaName(topic string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(topic, "%", "."), "|", barInKafka)
+}
+
+// rocketName is the inverse of kafkaName.
+func rocketName(topic string) string {
+	return strings.ReplaceAll(strings.ReplaceAll(topic, barInKafka, "|"), ".", "%")
+}
+
+// maxKafkaNameBytes is the length of the longest name of a Kafka topic.
+const maxKafkaNameBytes = 249
 
 // checkTopic rejects a name that clients may not use.
 func checkTopic(topic string) error {
 	illegal := func(r rune) bool {
-		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '%' || r == '_' || r == '-')
+		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("%_-|", r))
 	}
+	ofGroup := strings.HasPrefix(topic, retryPrefix) || strings.HasPrefix(topic, deadLetterPrefix)
 	why := ""
 	switch {
-	case topic == "" || len(topic) > remoting.MaxTopicBytes:
+	case topic == "" || len(topic) > remoting.MaxTopicBytes && !ofGroup:
 		why = fmt.Sprintf("a name has between 1 and %d characters", remoting.MaxTopicBytes)
+	case len(kafkaName(topic)) > maxKafkaNameBytes:
+		why = fmt.Sprintf(`the name of its Kafka topic, in which "|" takes four characters, would have more than %d; choose a shorter one`, maxKafkaNameBytes)
 	case strings.ContainsFunc(topic, illegal) || topic == "%" || topic == "%%":
-		why = `use letters, digits, "_", "-" and "%", which stands for the "." of a Kafka topic`
+		why = `use letters, digits, "_", "-", "|" and "%", which stands for the "." of a Kafka topic`
 	case strings.HasPrefix(topic, "__"):
 		why = `names that begin with "__" belong to the cluster`
 	default:
@@ -60,26 +83,29 @@ func checkGroup(group string) error {
 	return nil
 }
 
-// A physical offset lets a consumer name a message that it sends back. From the top, it has a zero bit, a bit that is
-// set if the message is in the group's retry topic, 16 bits for the queue, and 46 for the offset.
+// A physical offset alone names a message, also after a restart. It is the sum of a base, which is a hash of the topic's
+// id, and of the message's place in the topic: 16 bits for the queue, and 40 for the offset. So it needs no stored table,
+// and a topic that is created again gets other numbers. The bases are spread over 62 bits: the chance that any two of n
+// queues with m messages each share a number is about n²m/2⁶².
 const (
-	offsetBits = 46
+	offsetBits = 40
 	maxQueues  = 1 << 16
-	retryBit   = 1 << 62
 )
 
-func physicalOffset(q queue, offset int64, group string) int64 {
-	physical := int64(q.id)<<offsetBits | offset
-	if q.topic == retryPrefix+group {
-		physical |= retryBit
-	}
-	return physical
+func physicalBase(topicID [16]byte) int64 {
+	sum := sha256.Sum256(topicID[:])
+	return int64(binary.BigEndian.Uint64(sum[:]) >> 2)
 }
 
-// locate is the inverse of physicalOffset. topic is the topic to which the message was first sent.
-func locate(physical int64, topic, group string) (q queue, offset int64) {
-	if physical&retryBit != 0 {
-		topic = retryPrefix + group
+func (t *topicInfo) physicalOffset(queueID int32, offset int64) int64 {
+	return t.base + int64(queueID)<<offsetBits + offset
+}
+
+// locate is the inverse of physicalOffset. ok is false if no message of the topic can have that number.
+func (t *topicInfo) locate(physical int64) (queueID int32, offset int64, ok bool) {
+	if physical < t.base || (physical-t.base)>>offsetBits >= int64(len(t.leaders)) {
+		return 0, 0, false
 	}
-	return queue{topic, int32(physical >> offsetBits & (maxQueues - 1))}, physical & (1<<offsetBits - 1)
+	place := physical - t.base
+	return int32(place >> offsetBits), place & (1<<offsetBits - 1), true
 }

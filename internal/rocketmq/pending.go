@@ -2,15 +2,18 @@ package rocketmq
 
 import (
 	"cmp"
+	"iter"
+	"slices"
 	"time"
 
 	"github.com/brokersim/brokersim/internal/base/ordered"
+	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 
 // maxPending limits the delayed and half messages, and with them the memory of the index.
 const maxPending = 1_000_000
 
-// An entry describes one message that waits in PendingTopic. The message itself stays in the log.
+// An entry describes one message that waits in PendingTopic.
 type entry struct {
 	key           string
 	offset        int64 // in PendingTopic
@@ -20,6 +23,7 @@ type entry struct {
 	producerGroup string // set for a half message
 	checks        int    // how often a producer was asked about it
 	state         halfState
+	asking        bool // it is in index.toAsk, and not in index.byDue
 	alone         bool // it gets a transaction of its own, because a topic has rejected one that contained it
 }
 
@@ -47,19 +51,51 @@ func (e *entry) destination() queue {
 	}
 }
 
-// An index holds an entry for each message in PendingTopic that has no tombstone.
+// released returns the entry's message as its destination gets it.
+func (e *entry) released(m remoting.Message, to queue, now time.Time) remoting.Message {
+	if e.state == abandoned {
+		m.Properties[realTopicProperty] = m.Topic
+	}
+	if e.checks > 0 {
+		m.Properties[checksProperty] = decimal(int64(e.checks))
+	}
+	if m.Properties[timerDueProperty] != "" && m.Properties[timerEndedProperty] == "" {
+		m.Properties[timerEndedProperty] = decimal(now.UnixMilli())
+	}
+	m.Topic, m.Queue = to.topic, to.id
+	return m
+}
+
+// An index holds an entry for each message in PendingTopic that has no tombstone. The keys of its trees are the entries,
+// in the order of their due times.
 type index struct {
 	byKey  map[string]*entry
 	halves map[int64]*entry // by offset
-	byDue  ordered.Tree     // its keys are the entries
+	byDue  ordered.Tree
+	// toAsk has the half messages whose check-back is due, by producer group. They cost nothing while it has no producer.
+	toAsk map[string]ordered.Tree
+	cache cache
 }
 
 func newIndex() *index {
-	byDue := ordered.NewTree(func(x, y any) int {
+	return &index{
+		byKey: map[string]*entry{}, halves: map[int64]*entry{}, byDue: newEntryTree(), toAsk: map[string]ordered.Tree{},
+		cache: cache{records: map[*entry][]byte{}},
+	}
+}
+
+func newEntryTree() ordered.Tree {
+	return ordered.NewTree(func(x, y any) int {
 		a, b := x.(*entry), y.(*entry)
 		return cmp.Or(a.due.Compare(b.due), cmp.Compare(a.offset, b.offset))
 	})
-	return &index{byKey: map[string]*entry{}, halves: map[int64]*entry{}, byDue: byDue}
+}
+
+// dueBy returns the entries of a tree that are due at a time, in order.
+func dueBy(tree ordered.Tree, t time.Time) iter.Seq[*entry] {
+	return func(yield func(*entry) bool) {
+		tree.Ascend(nil, func(key, _ any) bool { return !key.(*entry).due.After(t) && yield(key.(*entry)) })
+	}
 }
 
 // apply applies a record of PendingTopic. e is nil for a tombstone.
@@ -67,7 +103,8 @@ func (x *index) apply(key string, e *entry) {
 	if old := x.byKey[key]; old != nil {
 		delete(x.byKey, key)
 		delete(x.halves, old.offset)
-		x.byDue.Delete(old)
+		x.unschedule(old)
+		x.cache.remove(old)
 	}
 	if e != nil {
 		x.byKey[key] = e
@@ -80,8 +117,20 @@ func (x *index) apply(key string, e *entry) {
 
 func (x *index) contains(e *entry) bool { return x.byKey[e.key] == e }
 
+func (x *index) unschedule(e *entry) {
+	if !e.asking {
+		x.byDue.Delete(e)
+		return
+	}
+	e.asking = false
+	tree := x.toAsk[e.producerGroup]
+	if tree.Delete(e); tree.Len() == 0 {
+		delete(x.toAsk, e.producerGroup)
+	}
+}
+
 func (x *index) reschedule(e *entry, due time.Time) {
-	x.byDue.Delete(e)
+	x.unschedule(e)
 	e.due = due.Round(0) // a mix of wall and monotonic times has no consistent order
 	x.byDue.Set(e, nil)
 }
@@ -110,22 +159,23 @@ func (x *index) next() (due time.Time, ok bool) {
 	return due, ok
 }
 
-// due returns the work for now: the half messages to ask about, and the messages to release. The latter are grouped by
-// destination, so that a queue without a leader does not keep messages from the others, and are in the order of their
+// due moves the half messages whose check-back is due to toAsk, and returns the messages to release. These are grouped
+// by destination, so that a queue without a leader does not keep messages from the others, and are in the order of their
 // due times. A half message that is still undecided after its last check-back is abandoned.
-func (x *index) due(now time.Time) (checks []*entry, releases [][]*entry) {
+func (x *index) due(now time.Time) (releases [][]*entry) {
 	groupOf := map[queue]int{}
-	x.byDue.Ascend(nil, func(key, _ any) bool {
-		e := key.(*entry)
-		if e.due.After(now) {
-			return false
-		}
+	for _, e := range slices.Collect(dueBy(x.byDue, now)) {
 		if e.needsCheck() && e.checks >= maxCheckBacks {
 			e.state = abandoned
 		}
 		if e.needsCheck() {
-			checks = append(checks, e)
-			return true
+			if _, ok := x.toAsk[e.producerGroup]; !ok {
+				x.toAsk[e.producerGroup] = newEntryTree()
+			}
+			x.byDue.Delete(e)
+			x.toAsk[e.producerGroup].Set(e, nil)
+			e.asking = true
+			continue
 		}
 		i, ok := groupOf[e.destination()]
 		if !ok {
@@ -133,19 +183,15 @@ func (x *index) due(now time.Time) (checks []*entry, releases [][]*entry) {
 			groupOf[e.destination()] = i
 		}
 		releases[i] = append(releases[i], e)
-		return true
-	})
-	return checks, releases
+	}
+	return releases
 }
 
-// transactionBytes keeps the messages of one transaction below the default of max.message.bytes.
-const transactionBytes = 512 << 10
-
 // firstTransaction returns how many of the leading entries are released together, and at least one.
-func firstTransaction(entries []*entry) int {
+func firstTransaction(entries []*entry, maxBytes int) int {
 	size := 0
 	for n, e := range entries {
-		if size += e.size; e.alone || size > transactionBytes {
+		if size += e.size; e.alone || size > maxBytes {
 			return max(n, 1)
 		}
 	}

@@ -24,14 +24,12 @@ func sqlFilter() error {
 
 // unsupported returns the rejection of a request that the gateway does not implement.
 func unsupported(code int32) error {
-	what, why := fmt.Sprintf("RocketMQ request %d", code), "it is not supported; administer the cluster with brokersim or Kafka's tools"
+	what, why := "RocketMQ request "+remoting.RequestName(code), "it is not supported; administer the cluster with brokersim or Kafka's tools"
 	switch code {
-	case 400, 401, 200050, 200051, 200052, 200053, 200054, 200055, 200151:
+	case 400, 401, 200050, 200051, 200052, 200053, 200054, 200055, 200056, 200151:
 		what, why = "RocketMQ pop consumption", "it is not supported; let the clients balance the queues, which is their default"
 	case 324, 325:
 		what, why = "RocketMQ request and reply", "it is not supported; send the reply to an ordinary topic"
-	case 12, 33:
-		what, why = "a RocketMQ query by key or message id", "it is not supported; read the topic with a consumer"
 	case 370:
 		what, why = "the recall of a RocketMQ message", "it is not supported; let the consumer ignore the message"
 	}
@@ -40,5 +38,7 @@ func unsupported(code int32) error {
 
 func sharedGroup(group string) error {
 	why := "Kafka consumers are members of a group with that name; give each kind of consumer its own group"
-	return &rejection{remoting.SystemError, fmt.Sprintf("a commit of RocketMQ group %q", group), why}
+	return &rejection{remoting.SystemError, fmt.Sprintf("a change to the offsets of RocketMQ group %q", group), why}
 }
+
+func forbidden(what, why string) error { return &rejection{remoting.NoPermission, what, why} }

@@ -21,7 +21,7 @@ func (r *request) fail(err error) {
 }
 
 func (r *request) malformed(format string, args ...any) error {
-	return &rejection{remoting.SystemError, fmt.Sprintf("RocketMQ request %d", r.Code), fmt.Sprintf(format, args...)}
+	return &rejection{remoting.SystemError, "RocketMQ request " + remoting.RequestName(r.Code), fmt.Sprintf(format, args...)}
 }
 
 // number returns a field that must be an integer of that many bits.
@@ -39,6 +39,14 @@ func (r *request) numberOr(name string, bits int, missing int64) int64 {
 		return missing
 	}
 	return r.number(name, bits)
+}
+
+// flagOr returns a field that is a boolean, or missing if it is anything else.
+func (r *request) flagOr(name string, missing bool) bool {
+	if value, err := strconv.ParseBool(r.Fields[name]); err == nil {
+		return value
+	}
+	return missing
 }
 
 func (r *request) topic(name string) string {

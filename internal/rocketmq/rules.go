@@ -2,6 +2,7 @@ package rocketmq
 
 import (
 	"maps"
+	"net/netip"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,17 +26,28 @@ const (
 	retryTopicProperty    = "RETRY_TOPIC"
 	originIDProperty      = "ORIGIN_MESSAGE_ID"
 	realTopicProperty     = "REAL_TOPIC"
+	realQueueProperty     = "REAL_QID"
+	timerDueProperty      = "TIMER_OUT_MS"
+	timerBeganProperty    = "TIMER_ENQUEUE_MS"
+	timerEndedProperty    = "TIMER_DEQUEUE_MS"
+	timerRecallProperty   = "TIMER_DEL_UNIQKEY"
+	transactionIDProperty = "__transactionId__"
+	checksProperty        = "TRANSACTION_CHECK_TIMES"
+	regionProperty        = "MSG_REGION"
+	traceProperty         = "TRACE_ON"
+	clusterProperty       = "CLUSTER"
 	replyToProperty       = "REPLY_TO_CLIENT"
 )
 
-// delayProperties are in the order of their precedence.
-var delayProperties = [...]string{delayLevelProperty, delaySecondsProperty, delayMillisProperty, deliverAtProperty}
+// timerProperties are in the order of their precedence. A delay level precedes them all.
+var timerProperties = [...]string{delaySecondsProperty, delayMillisProperty, deliverAtProperty}
 
 const (
 	maxTimerDelay      = 3 * 24 * 60 * time.Minute
 	maxCheckBacks      = 15
 	defaultMaxAttempts = 16
 	firstRetryLevel    = 3
+	defaultLevels      = 18
 )
 
 // Timings are the delays that the gateway applies.
@@ -84,6 +96,9 @@ func checkProperties(p remoting.Properties) error {
 	if _, ok := p[replyToProperty]; ok {
 		return unsupported(324)
 	}
+	if _, ok := p[timerRecallProperty]; ok {
+		return unsupported(370)
+	}
 	for name := range p {
 		if strings.HasPrefix(name, headerPrefix) {
 			return illegalMessage("property names that begin with %q belong to the gateway; choose another name", headerPrefix)
@@ -94,42 +109,82 @@ func checkProperties(p remoting.Properties) error {
 
 // place decides about a single message that a producer sends. It takes ownership of the message's properties.
 func (t Timings) place(m remoting.Message, now time.Time) (placement, error) {
-	p := placement{Message: m}
-	var err error
-	if half, _ := strconv.ParseBool(m.Properties[halfProperty]); half {
-		p.waits, p.producerGroup, p.delay = true, m.Properties[producerGroupProperty], t.FirstCheck
-		if checkGroup(p.producerGroup) != nil {
-			return p, illegalMessage("a transactional message needs its producer group in the property %s", producerGroupProperty)
-		}
-		if seconds, err := strconv.ParseInt(m.Properties[firstCheckProperty], 10, 32); err == nil && seconds >= 0 {
-			p.delay = time.Duration(seconds) * time.Second
-		}
-	} else {
-		p.delay, err = t.requestedDelay(m.Properties, now)
-		p.waits = p.delay > 0
+	level, err := wholeNumber(m.Properties, delayLevelProperty)
+	if err != nil {
+		return placement{}, err
 	}
-	removeDelays(m.Properties)
-	return p, err
+	half, _ := strconv.ParseBool(m.Properties[halfProperty])
+	switch {
+	case half && (m.Attempts <= 0 || level <= 0): // otherwise a consumer sends a committed message to its retry topic
+		return t.placeHalf(m)
+	case level > 0:
+		return t.placeAtLevel(m, level), nil
+	}
+	delay, err := timerDelay(m.Properties, now)
+	if delay <= 0 {
+		return placement{Message: m}, err
+	}
+	m.Properties[timerBeganProperty], m.Properties[timerDueProperty] = decimal(now.UnixMilli()), decimal(now.Add(delay).UnixMilli())
+	return waiting(m, delay), nil
 }
 
-// requestedDelay returns the delay that the properties ask for, or 0.
-func (t Timings) requestedDelay(p remoting.Properties, now time.Time) (time.Duration, error) {
-	for _, name := range delayProperties {
-		text, ok := p[name]
-		if !ok {
-			continue
-		}
-		n, err := strconv.ParseInt(text, 10, 64)
+func waiting(m remoting.Message, delay time.Duration) placement {
+	m.Properties[realTopicProperty], m.Properties[realQueueProperty] = m.Topic, decimal(int64(m.Queue))
+	return placement{Message: m, waits: true, delay: delay}
+}
+
+func (t Timings) placeHalf(m remoting.Message) (placement, error) {
+	p := waiting(m, t.FirstCheck)
+	if p.producerGroup = m.Properties[producerGroupProperty]; checkGroup(p.producerGroup) != nil {
+		return p, illegalMessage("a transactional message needs its producer group in the property %s", producerGroupProperty)
+	}
+	if seconds, err := strconv.ParseInt(m.Properties[firstCheckProperty], 10, 32); err == nil && seconds >= 0 {
+		p.delay = time.Duration(seconds) * time.Second
+	}
+	if id := m.Properties[idProperty]; id != "" {
+		m.Properties[transactionIDProperty] = id
+	}
+	return p, nil
+}
+
+// placeAtLevel delays a message. The message names the level that it would have on RocketMQ, even if t has fewer levels.
+func (t Timings) placeAtLevel(m remoting.Message, level int64) placement {
+	for _, name := range timerProperties {
+		delete(m.Properties, name)
+	}
+	m.Properties[delayLevelProperty] = decimal(min(level, int64(max(len(t.DelayLevels), defaultLevels))))
+	return waiting(m, t.delay(level))
+}
+
+// wholeNumber returns the value of a property, or 0 if it is missing.
+func wholeNumber(p remoting.Properties, name string) (int64, error) {
+	text, ok := p[name]
+	if !ok {
+		return 0, nil
+	}
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return 0, illegalMessage("the property %s is %.40q; set it to a whole number", name, text)
+	}
+	return n, nil
+}
+
+// timerDelay returns the delay that the properties ask for, or 0. A message whose timer has ended keeps its properties,
+// but does not wait again if a consumer forwards it.
+func timerDelay(p remoting.Properties, now time.Time) (time.Duration, error) {
+	if _, ended := p[timerDueProperty]; ended {
+		return 0, nil
+	}
+	for _, name := range timerProperties {
+		n, err := wholeNumber(p, name)
 		if err != nil {
-			return 0, illegalMessage("the property %s is %.40q; set it to a whole number", name, text)
+			return 0, err
 		}
 		if n <= 0 {
 			continue
 		}
 		unit := time.Millisecond
 		switch name {
-		case delayLevelProperty:
-			return t.delay(n), nil
 		case delaySecondsProperty:
 			unit = time.Second
 		case deliverAtProperty:
@@ -145,23 +200,17 @@ func (t Timings) requestedDelay(p remoting.Properties, now time.Time) (time.Dura
 	return 0, nil
 }
 
-func removeDelays(p remoting.Properties) {
-	for _, name := range delayProperties {
-		delete(p, name)
-	}
-}
-
 // placeFailed decides about a message that a consumer of the group has failed to process: it goes to the group's retry
 // topic after a delay, or to its dead letters. The consumer may choose the level; 0 leaves that to the gateway, and a
-// negative level gives the message up.
-func (t Timings) placeFailed(m remoting.Message, group string, level, maxAttempts int64) placement {
+// negative level gives the message up. id is the id that the message has from its physical offset.
+func (t Timings) placeFailed(m remoting.Message, id, group string, level, maxAttempts int64) placement {
 	attempts := int64(max(m.Attempts, 0))
 	m.Properties = maps.Clone(m.Properties)
 	if m.Properties[retryTopicProperty] == "" {
 		m.Properties[retryTopicProperty] = m.Topic
 	}
 	if m.Properties[originIDProperty] == "" {
-		m.Properties[originIDProperty] = m.Properties[idProperty]
+		m.Properties[originIDProperty] = id
 	}
 	m.Attempts++
 	if attempts >= maxAttempts || level < 0 {
@@ -171,12 +220,28 @@ func (t Timings) placeFailed(m remoting.Message, group string, level, maxAttempt
 		level = firstRetryLevel + attempts
 	}
 	m.Topic, m.Queue = retryPrefix+group, 0
-	return placement{Message: m, waits: true, delay: t.delay(level)}
+	return t.placeAtLevel(m, level)
 }
 
 func deadLetter(m remoting.Message, group string) placement {
-	m.Topic, m.Queue = deadLetterPrefix+group, 0
+	m.Topic, m.Queue, m.Properties[delayLevelProperty] = deadLetterPrefix+group, 0, "0"
 	return placement{Message: m}
+}
+
+// brokerProperties are in every message that RocketMQ delivers. Java's clients write no trace without them.
+var brokerProperties = remoting.Properties{regionProperty: regionName, traceProperty: "true", clusterProperty: clusterName}
+
+// appendForClient appends a message as a client gets it. The gateway does not store brokerProperties, and leaves them
+// out if they would displace other properties.
+func appendForClient(b []byte, m remoting.Message, host netip.AddrPort) []byte {
+	if m.Properties.Size()+brokerProperties.Size() <= remoting.MaxPropertiesBytes {
+		for name, value := range brokerProperties {
+			if _, own := m.Properties[name]; !own {
+				m.Properties[name] = value
+			}
+		}
+	}
+	return m.Append(b, host)
 }
 
 // A tagFilter lists the tags that a consumer wants. If it is empty, the consumer wants every message.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,7 +13,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/internal/kafka/kgohook"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
@@ -26,6 +26,15 @@ const (
 	rejectedDelay = time.Minute
 	// producerPoll is how often the scheduler looks for a producer to ask, while a group has none.
 	producerPoll = time.Second
+	// turnTime is how long the scheduler serves one destination before it attends to the others, and to decisions.
+	turnTime = time.Second
+	// readAheadTime is how long before its due time a message may be read from the log.
+	readAheadTime = 10 * time.Second
+
+	// The messages of one transaction or fetch have at most maxStepBytes, which is below the default of max.message.bytes.
+	// After a failure the scheduler takes smaller steps, because the network may be too slow for large ones.
+	minStepBytes = 4 << 10
+	maxStepBytes = 512 << 10
 )
 
 var pendingQueue = queue{topic: PendingTopic}
@@ -48,36 +57,40 @@ type scheduler struct {
 	// Only the goroutine of run uses the rest.
 	index        *index
 	topicID      [16]byte
-	position     int64         // the next offset to apply to the index
-	recent       []*kgo.Record // the last fetch of read, which often holds the next messages too
-	producer     *kgo.Client   // transactional; nil while a recovery is needed
+	position     int64 // the next offset to apply to the index
+	stepBytes    int
+	producer     *kgo.Client // transactional; nil while a recovery is needed
 	stopProducer context.CancelFunc
 }
 
 func newScheduler(g *Gateway) *scheduler {
-	return &scheduler{g: g, decisions: make(chan decision, 1024), wake: make(chan struct{}, 1), ready: make(chan struct{}), index: newIndex()}
+	return &scheduler{
+		g: g, decisions: make(chan decision, 1024), wake: make(chan struct{}, 1), ready: make(chan struct{}),
+		index: newIndex(), stepBytes: maxStepBytes,
+	}
 }
 
-// hold stores a message until it is due or decided, and returns its offset in PendingTopic.
-func (s *scheduler) hold(ctx context.Context, p placement) (int64, error) {
+// hold stores a message until it is due or decided.
+func (s *scheduler) hold(ctx context.Context, p placement) (receipt, error) {
 	select {
 	case <-s.ready:
 	case <-ctx.Done():
-		return 0, fmt.Errorf("the gateway has not yet been able to read %s: %w", PendingTopic, ctx.Err())
+		return receipt{}, fmt.Errorf("the gateway has not yet been able to read %s: %w", PendingTopic, ctx.Err())
 	}
 	if s.size.Load() >= maxPending {
 		why := fmt.Sprintf("%d such messages are waiting, which is the limit; send it later", maxPending)
-		return 0, &rejection{remoting.NotAvailable, "a delayed or transactional RocketMQ message", why}
+		return receipt{}, &rejection{remoting.NotAvailable, "a delayed or transactional RocketMQ message", why}
 	}
-	if _, err := s.g.store.ensure(ctx, PendingTopic, 1); err != nil {
-		return 0, err
+	info, err := s.g.store.ensure(ctx, PendingTopic, 1)
+	if err != nil {
+		return receipt{}, err
 	}
 	r := toPendingRecord(p, fmt.Sprintf("%s-%d", s.keyPrefix, s.keys.Add(1)), time.Now())
 	if err := s.write(ctx, r); err != nil {
-		return 0, err
+		return receipt{}, err
 	}
 	s.size.Add(1)
-	return r.Offset, nil
+	return receipt{r.Offset, info.physicalOffset(0, r.Offset)}, nil
 }
 
 // write appends a record to PendingTopic, and tells the scheduler. If the record gets an offset that was in use before,
@@ -113,23 +126,29 @@ func (s *scheduler) run(ctx context.Context) {
 		for _, d := range decided {
 			s.index.decide(d, time.Now())
 		}
-		checks, releases := s.index.due(time.Now())
-		for _, e := range checks {
-			s.checkBack(ctx, e)
-		}
-		for _, entries := range releases {
+		for _, entries := range s.index.due(time.Now()) {
 			s.releaseAll(ctx, entries)
 		}
-		s.recent = nil
+		poll := producerPoll
+		for _, group := range slices.Sorted(maps.Keys(s.index.toAsk)) {
+			if s.checkBack(ctx, group) {
+				poll = retryBackoff
+			}
+		}
 		s.size.Store(int64(len(s.index.byKey)))
-		decided = s.await(ctx)
+		decided = s.await(ctx, min(poll, s.g.cfg.Timings.CheckInterval))
 	}
 }
 
-// await waits until there may be work. It returns the decision that ended the wait, if one did.
-func (s *scheduler) await(ctx context.Context) []decision {
+// await waits until there may be work. It returns the decision that ended the wait, if one did. poll limits the
+// wait if check-backs are left to send.
+func (s *scheduler) await(ctx context.Context, poll time.Duration) []decision {
 	var due <-chan time.Time
-	if next, ok := s.index.next(); ok {
+	next, ok := s.index.next()
+	if len(s.index.toAsk) > 0 && (!ok || time.Until(next) > poll) {
+		next, ok = time.Now().Add(poll), true
+	}
+	if ok {
 		timer := time.NewTimer(time.Until(next))
 		defer timer.Stop()
 		due = timer.C
@@ -164,6 +183,7 @@ func (s *scheduler) synchronize(ctx context.Context) {
 // fail makes the next synchronize recover.
 func (s *scheduler) fail(ctx context.Context, err error) {
 	s.g.cfg.Logger.Debug("the RocketMQ gateway recovers its waiting messages", "error", err)
+	s.stepBytes = max(s.stepBytes/4, minStepBytes)
 	s.dropProducer()
 	clock.Sleep(ctx, 5*retryBackoff)
 }
@@ -187,7 +207,7 @@ func (s *scheduler) fence(life context.Context) error {
 	}
 	// The id differs in the first recovery, and after an operator has deleted the topic.
 	if _, truncated := s.logState(); truncated || info.id != s.topicID {
-		s.topicID, s.index, s.position, s.recent = info.id, newIndex(), 0, nil
+		s.topicID, s.index, s.position = info.id, newIndex(), 0
 		s.mu.Lock()
 		s.written, s.truncated = 0, false
 		s.mu.Unlock()
@@ -223,15 +243,20 @@ func (s *scheduler) catchUp(ctx context.Context) error {
 		return cmp.Or(err, errReplaced)
 	}
 	for s.position < written {
-		f, err := s.fetch(ctx, s.position, 1<<20)
+		f, err := s.fetch(ctx, s.position, s.stepBytes)
 		if err != nil {
 			return err
 		}
 		if f.next == s.position {
 			return fmt.Errorf("%s has nothing to read at offset %d", PendingTopic, s.position)
 		}
+		soon, cache := time.Now().Add(readAheadTime), &s.index.cache
 		for _, r := range f.records {
-			s.index.apply(string(r.Key), toEntry(r))
+			e := toEntry(r)
+			s.index.apply(string(r.Key), e)
+			if e != nil && (cache.bytes+e.size <= readAheadBytes || cache.bytes+e.size <= maxCacheBytes && e.due.Before(soon)) {
+				cache.add(e, r)
+			}
 		}
 		s.position = f.next
 		s.mu.Lock()
@@ -243,146 +268,12 @@ func (s *scheduler) catchUp(ctx context.Context) error {
 
 var errReplaced = errors.New(PendingTopic + " has been replaced, or has lost records")
 
-func (s *scheduler) fetch(ctx context.Context, offset int64, maxBytes int32) (fetched, error) {
+func (s *scheduler) fetch(ctx context.Context, offset int64, maxBytes int) (fetched, error) {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	f, err := s.g.store.fetch(ctx, pendingQueue, offset, maxBytes, maxFetchWait)
-	if err == nil && f.topicID != s.topicID {
+	f, err := s.g.store.fetch(ctx, pendingQueue, offset, int32(maxBytes), maxFetchWait)
+	if err == nil && f.topic.id != s.topicID {
 		err = errReplaced
 	}
 	return f, err
-}
-
-// read returns the message of an entry.
-func (s *scheduler) read(ctx context.Context, e *entry) (remoting.Message, error) {
-	find := func() (int, bool) {
-		return slices.BinarySearchFunc(s.recent, e.offset, func(r *kgo.Record, offset int64) int { return cmp.Compare(r.Offset, offset) })
-	}
-	i, ok := find()
-	if !ok {
-		f, err := s.fetch(ctx, e.offset, 64<<10)
-		if err != nil {
-			return remoting.Message{}, err
-		}
-		s.recent = f.records
-		if i, ok = find(); !ok {
-			if f.next > e.offset { // an operator has removed the record
-				s.index.apply(e.key, nil)
-			}
-			return remoting.Message{}, fmt.Errorf("%s has no record at offset %d", PendingTopic, e.offset)
-		}
-	}
-	if string(s.recent[i].Key) != e.key {
-		return remoting.Message{}, errReplaced
-	}
-	return toMessage(s.recent[i], e.to), nil
-}
-
-// checkBack asks a producer for the outcome of a half message. Only a request that is sent counts as a check-back.
-func (s *scheduler) checkBack(ctx context.Context, e *entry) {
-	interval := s.g.cfg.Timings.CheckInterval
-	s.index.reschedule(e, time.Now().Add(min(interval, producerPoll)))
-	c := s.g.producerOf(e.producerGroup, e.checks)
-	if c == nil {
-		return
-	}
-	m, err := s.read(ctx, e)
-	if err != nil || !c.notify(checkRequest(m, c.host)) {
-		return
-	}
-	e.checks++
-	s.index.reschedule(e, time.Now().Add(interval))
-	s.g.emit(event.RocketMQCheckBack, e.to, map[string]any{"group": e.producerGroup, "message": eventID(m), "check": e.checks})
-}
-
-// releaseAll releases entries with the same destination, in order, until a transaction fails.
-func (s *scheduler) releaseAll(ctx context.Context, entries []*entry) {
-	if s.producer == nil {
-		s.synchronize(ctx)
-	}
-	entries = slices.DeleteFunc(entries, func(e *entry) bool { return !s.index.contains(e) })
-	for len(entries) > 0 && ctx.Err() == nil {
-		n := firstTransaction(entries)
-		err := s.release(ctx, entries[:n])
-		if err == nil {
-			entries = entries[n:]
-			continue
-		}
-		if errors.Is(err, errNoLeader) { // no transaction has begun
-			clock.Sleep(ctx, 5*retryBackoff)
-			return
-		}
-		var r *rejection
-		if errors.As(err, &r) {
-			s.setAside(entries[:n], r)
-		}
-		s.fail(ctx, err)
-		return
-	}
-}
-
-// setAside keeps a message that its topic rejects from blocking others. It stays in PendingTopic, and is delivered once
-// an operator has changed the topic's configs.
-func (s *scheduler) setAside(entries []*entry, r *rejection) {
-	for _, e := range entries {
-		e.alone = true
-	}
-	if e := entries[0]; len(entries) == 1 && s.index.contains(e) {
-		s.index.reschedule(e, time.Now().Add(rejectedDelay))
-		s.g.report("", clientID, r)
-	}
-}
-
-// release appends messages to their common destination and writes their tombstones, in one transaction.
-func (s *scheduler) release(ctx context.Context, entries []*entry) error {
-	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
-	defer cancel()
-	defer context.AfterFunc(ctx, s.stopProducer)() // kgo may wait longer than ctx for the end of a transaction
-	var records []*kgo.Record
-	to := entries[0].destination()
-	ids := make([]string, len(entries))
-	if to.topic != "" {
-		info, err := s.g.store.refresh(ctx, to.topic)
-		if errors.Is(err, errNoTopic) {
-			info, err = s.g.store.ensure(ctx, to.topic, to.id+1)
-		}
-		if err != nil {
-			return err
-		}
-		to.id %= int32(len(info.leaders)) // the topic may have been replaced by a smaller one
-		if info.leaders[to.id] == "" {
-			return errNoLeader
-		}
-		for i, e := range entries {
-			m, err := s.read(ctx, e)
-			if err != nil {
-				return err
-			}
-			if e.state == abandoned {
-				m.Properties[realTopicProperty] = m.Topic
-			}
-			delete(m.Properties, halfProperty)
-			m.Topic, m.Queue, ids[i] = to.topic, to.id, eventID(m)
-			records = append(records, toRecord(m))
-		}
-	}
-	for _, e := range entries {
-		records = append(records, tombstone(e.key))
-	}
-	if err := s.producer.BeginTransaction(); err != nil {
-		return err
-	}
-	if err := s.g.store.produce(ctx, s.producer, to.topic, records, nil); err != nil {
-		return err
-	}
-	if err := s.producer.EndTransaction(ctx, kgo.TryCommit); err != nil {
-		return err
-	}
-	for i, e := range entries {
-		s.index.apply(e.key, nil)
-		if e.state == abandoned {
-			s.g.emit(event.RocketMQAbandoned, e.to, map[string]any{"group": e.producerGroup, "message": ids[i], "checks": e.checks})
-		}
-	}
-	return nil
 }

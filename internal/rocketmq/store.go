@@ -50,17 +50,21 @@ type store struct {
 
 	mu      sync.Mutex
 	topics  map[string]*topicInfo
+	deleted map[[16]byte]bool // topics that the gateway has deleted, and that a broker may still describe
+	tails   map[string]map[int32]tail
 	awaited map[position]chan struct{} // closed when the fetch that waits there has ended
 }
 
 // A topicInfo is the metadata of a topic. It is immutable.
 type topicInfo struct {
 	id      [16]byte
+	base    int64    // of its physical offsets
 	leaders []string // the address of each partition's leader, or ""
 }
 
 func newStore(life context.Context, cfg *Config) (*store, error) {
 	s := &store{cfg: cfg, life: life, largeSlot: make(chan struct{}, 1), topics: map[string]*topicInfo{}, awaited: map[position]chan struct{}{}}
+	s.deleted, s.tails = map[[16]byte]bool{}, map[string]map[int32]tail{}
 	s.fetchers.dial = cfg.Dial
 	var err error
 	if s.client, err = s.newClient(life); err != nil {
@@ -86,7 +90,7 @@ func (s *store) newClient(life context.Context, more ...kgo.Opt) (*kgo.Client, e
 		kgo.RequestRetries(500), kgo.AlwaysRetryEOF(), kgo.UnknownTopicRetries(50),
 		kgo.RequestTimeoutOverhead(brokerTimeout), kgo.ProduceRequestTimeout(brokerTimeout),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.MaxBufferedRecords(20 * remoting.MaxBatchMessages), kgo.MaxBufferedBytes(64 << 20),
+		kgo.MaxBufferedRecords(400_000), kgo.MaxBufferedBytes(64 << 20),
 	}, more...)...)
 }
 
@@ -144,6 +148,7 @@ func (s *store) refresh(ctx context.Context, topic string) (info *topicInfo, err
 		s.topics[topic] = info
 	} else if errors.Is(err, errNoTopic) {
 		delete(s.topics, topic)
+		delete(s.tails, topic)
 	}
 	s.mu.Unlock()
 	return info, err
@@ -156,8 +161,14 @@ func (s *store) describe(ctx context.Context, topic string) (*topicInfo, error) 
 	if err != nil {
 		return nil, err
 	}
-	t := resp.Topics[0]
-	if t.ErrorCode == kerr.UnknownTopicOrPartition.Code {
+	return s.toInfo(resp, resp.Topics[0], topic)
+}
+
+func (s *store) toInfo(resp *kmsg.MetadataResponse, t kmsg.MetadataResponseTopic, topic string) (*topicInfo, error) {
+	s.mu.Lock()
+	deleted := s.deleted[t.TopicID]
+	s.mu.Unlock()
+	if deleted || t.ErrorCode == kerr.UnknownTopicOrPartition.Code {
 		return nil, fmt.Errorf("%s: %w", topic, errNoTopic)
 	} else if t.ErrorCode != 0 {
 		return nil, kerr.ErrorForCode(t.ErrorCode)
@@ -166,13 +177,34 @@ func (s *store) describe(ctx context.Context, topic string) (*topicInfo, error) 
 	for _, b := range resp.Brokers {
 		addrs[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
 	}
-	info := &topicInfo{id: t.TopicID, leaders: make([]string, min(len(t.Partitions), maxQueues))}
+	info := &topicInfo{id: t.TopicID, base: physicalBase(t.TopicID), leaders: make([]string, min(len(t.Partitions), maxQueues))}
 	for _, p := range t.Partitions {
 		if int(p.Partition) < len(info.leaders) {
 			info.leaders[p.Partition] = addrs[p.Leader]
 		}
 	}
 	return info, nil
+}
+
+// allTopics asks a broker for the topics that clients may use.
+func (s *store) allTopics(ctx context.Context) (map[string]*topicInfo, error) {
+	var resp *kmsg.MetadataResponse
+	err := retry(ctx, func() (err error) {
+		resp, err = kmsg.NewPtrMetadataRequest().RequestWith(ctx, s.client)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]*topicInfo{}
+	for _, t := range resp.Topics {
+		if t.Topic != nil && checkTopic(rocketName(*t.Topic)) == nil {
+			if info, err := s.toInfo(resp, t, *t.Topic); err == nil {
+				all[rocketName(*t.Topic)] = info
+			}
+		}
+	}
+	return all, nil
 }
 
 // queue returns the metadata of a queue's topic, or an error if there is no such queue.
@@ -213,7 +245,7 @@ func (s *store) create(ctx context.Context, topic string, queues int32) error {
 	}
 	set("min.insync.replicas", strconv.Itoa(max(replicas-1, 1)))
 	set("max.message.bytes", strconv.Itoa(largeBatchBytes))
-	if topic == PendingTopic {
+	if topic == PendingTopic || topic == SettingsTopic {
 		set("cleanup.policy", "compact")
 		set("segment.bytes", strconv.Itoa(16<<20))
 		set("unclean.leader.election.enable", "false")
@@ -243,7 +275,41 @@ func (s *store) grow(ctx context.Context, topic string, queues int32) error {
 	})
 }
 
-// topicError converts the result of creating a topic or partitions.
+// maxDeletedTopics limits store.deleted, whose entries matter only for a short time.
+const maxDeletedTopics = 10_000
+
+// deleteTopic deletes a topic, if it exists.
+func (s *store) deleteTopic(ctx context.Context, topic string) error {
+	info, err := s.refresh(ctx, topic)
+	if errors.Is(err, errNoTopic) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	err = retry(ctx, func() error {
+		req := kmsg.NewPtrDeleteTopicsRequest()
+		req.Topics, req.TimeoutMillis = []kmsg.DeleteTopicsRequestTopic{{TopicID: info.id}}, int32(requestTimeout.Milliseconds())
+		resp, err := req.RequestWith(ctx, s.client)
+		if err != nil || resp.Topics[0].ErrorCode == kerr.UnknownTopicID.Code {
+			return err
+		}
+		return topicError(topic, resp.Topics[0].ErrorCode, resp.Topics[0].ErrorMessage)
+	})
+	if err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.deleted) >= maxDeletedTopics {
+		clear(s.deleted)
+	}
+	s.deleted[info.id] = true
+	delete(s.topics, topic)
+	delete(s.tails, topic)
+	return nil
+}
+
+// topicError converts the result of a change to a topic.
 func topicError(topic string, code int16, message *string) error {
 	err := kerr.ErrorForCode(code)
 	if err == nil || errors.Is(err, kerr.TopicAlreadyExists) {

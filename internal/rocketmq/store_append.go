@@ -1,6 +1,7 @@
 package rocketmq
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/base/clock"
 )
@@ -21,14 +23,22 @@ type producer struct {
 
 	mu     sync.Mutex
 	client *kgo.Client
+	topics map[string][16]byte // the ids of the topics that client has written to
 }
 
-func (p *producer) get(s *store) (_ *kgo.Client, err error) {
+// get returns a client that can write to a topic with that id.
+func (p *producer) get(s *store, topic string, id [16]byte) (_ *kgo.Client, err error) {
 	p.mu.Lock()
+	if known, ok := p.topics[topic]; ok && known != id && p.client != nil {
+		defer p.client.Close() // after the lock is released
+		p.client = nil
+	}
 	defer p.mu.Unlock()
 	if p.client == nil {
+		p.topics = map[string][16]byte{}
 		p.client, err = s.newClient(s.life, p.options...)
 	}
+	p.topics[topic] = id
 	return p.client, err
 }
 
@@ -48,6 +58,10 @@ func (p *producer) discard(client *kgo.Client) {
 // append writes records of one queue with acks=all, and sets their offsets. After an error they may still be written,
 // and the caller must not touch them. stored, unless it is nil, is called for each record that is written, even then.
 func (s *store) append(ctx context.Context, topic string, records []*kgo.Record, stored func(offset int64)) error {
+	info, err := s.topic(ctx, topic)
+	if err != nil {
+		return err
+	}
 	p := &s.small
 	for _, r := range records {
 		if recordSize(r) >= largeRecordBytes {
@@ -61,8 +75,11 @@ func (s *store) append(ctx context.Context, topic string, records []*kgo.Record,
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+		if err := s.makeRoom(ctx, queue{topic, records[0].Partition}, records); err != nil {
+			return err
+		}
 	}
-	client, err := p.get(s)
+	client, err := p.get(s, topic, info.id)
 	if err != nil {
 		return err
 	}
@@ -74,6 +91,47 @@ func (s *store) append(ctx context.Context, topic string, records []*kgo.Record,
 		p.discard(client)
 	}
 	return err
+}
+
+// defaultBatchBytes is a little less than Kafka's default of max.message.bytes.
+const defaultBatchBytes = 1 << 20
+
+// makeRoom lets a topic take records that are too large for Kafka's default, because RocketMQ's clients may send 4 MiB
+// to any topic. It raises max.message.bytes only if neither the topic nor the brokers have set that config.
+func (s *store) makeRoom(ctx context.Context, q queue, records []*kgo.Record) error {
+	const name = "max.message.bytes"
+	size := 0
+	for _, r := range records {
+		size += recordSize(r)
+	}
+	if size <= defaultBatchBytes {
+		return nil
+	}
+	return s.atLeader(ctx, q, 0, func(ctx context.Context, info *topicInfo) error {
+		describe := kmsg.NewPtrDescribeConfigsRequest()
+		describe.Version = 4
+		describe.Resources = []kmsg.DescribeConfigsRequestResource{
+			{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: kafkaName(q.topic), ConfigNames: []string{name}},
+		}
+		raw, err := s.fetchers.do(ctx, info.leaders[q.id], describe)
+		if err != nil {
+			return err
+		}
+		described := raw.(*kmsg.DescribeConfigsResponse).Resources[0]
+		if len(described.Configs) == 0 || described.Configs[0].Source != kmsg.ConfigSourceDefaultConfig {
+			return kerr.ErrorForCode(described.ErrorCode)
+		}
+		alter := kmsg.NewPtrIncrementalAlterConfigsRequest()
+		alter.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: kafkaName(q.topic),
+			Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: kmsg.StringPtr(decimal(largeBatchBytes))}},
+		}}
+		altered, err := alter.RequestWith(ctx, s.client)
+		if err == nil {
+			err = topicError(q.topic, altered.Resources[0].ErrorCode, altered.Resources[0].ErrorMessage)
+		}
+		return cmp.Or(err, fmt.Errorf("the leader of %s does not know its new %s yet", kafkaName(q.topic), name))
+	})
 }
 
 // produce is append with a given client. Unlike kgo's ProduceSync, it returns when ctx ends.

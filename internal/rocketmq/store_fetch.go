@@ -109,7 +109,7 @@ func (s *store) atLeader(ctx context.Context, q queue, wait time.Duration, attem
 
 // fetched is the result of a fetch.
 type fetched struct {
-	topicID    [16]byte
+	topic      *topicInfo
 	records    []*kgo.Record // committed ones
 	next       int64         // the offset after the records, and after any markers and aborted records that follow them
 	start, end int64         // the log start offset and the last stable offset
@@ -133,7 +133,7 @@ func (s *store) fetchFrom(ctx context.Context, info *topicInfo, q queue, offset 
 	}
 	opts := kgo.ProcessFetchPartitionOpts{Offset: offset, IsolationLevel: kgo.ReadCommitted(), Topic: kafkaName(q.topic), Partition: q.id}
 	part, next := kgo.ProcessFetchPartition(opts, raw, new(decompressor), nil)
-	return fetched{info.id, part.Records, next, part.LogStartOffset, part.LastStableOffset}, part.Err
+	return fetched{info, part.Records, next, part.LogStartOffset, part.LastStableOffset}, part.Err
 }
 
 func (s *store) fetchBatches(ctx context.Context, info *topicInfo, q queue, offset int64, maxBytes int32, wait time.Duration) (*kmsg.FetchResponseTopicPartition, error) {
@@ -204,7 +204,7 @@ func (d *decompressor) Decompress(src []byte, with kgo.CompressionCodecType) ([]
 }
 
 // offsetAt returns the offset of the first committed record at or after a time in Unix milliseconds, which may also be
-// earliest or latest. If there is no such record, it returns the end of the queue.
+// earliest or latest. If there is no such record, it returns the last stable offset.
 func (s *store) offsetAt(ctx context.Context, q queue, timestamp int64) (offset int64, err error) {
 	err = s.atLeader(ctx, q, 0, func(ctx context.Context, info *topicInfo) error {
 		p := kmsg.NewListOffsetsRequestTopicPartition()

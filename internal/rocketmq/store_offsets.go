@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -56,6 +57,16 @@ func (o *offsets) commit(group string, q queue, offset int64) (*commit, error) {
 	return g.next, nil
 }
 
+// wait returns the result of the commit.
+func (c *commit) wait(ctx context.Context) error {
+	select {
+	case <-c.done:
+		return c.err
+	case <-ctx.Done():
+		return fmt.Errorf("the group coordinator has not confirmed the commit: %w", ctx.Err())
+	}
+}
+
 // write sends the commits of a group until none is left.
 func (o *offsets) write(group string, g *groupCommits) {
 	for {
@@ -84,13 +95,15 @@ func (o *offsets) send(ctx context.Context, group string, offsets map[queue]int6
 	}) {
 		if n := len(req.Topics); n == 0 || req.Topics[n-1].Topic != kafkaName(q.topic) {
 			info, err := o.store.topic(ctx, q.topic)
-			if err != nil {
+			if errors.Is(err, errNoTopic) { // its offsets are gone with it, and must not keep the others from being committed
+				continue
+			} else if err != nil {
 				return err
 			}
 			req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: kafkaName(q.topic), TopicID: info.id})
 		}
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset = q.id, offsets[q]
+		p.Partition, p.Offset = q.id, o.store.pastMarkers(ctx, q, offsets[q])
 		t := &req.Topics[len(req.Topics)-1]
 		t.Partitions = append(t.Partitions, p)
 	}
@@ -154,6 +167,66 @@ func (o *offsets) inProgress(group string, q queue) (offset int64, ok bool) {
 		}
 	}
 	return offset, ok
+}
+
+// ofGroup returns all offsets that a group has committed in the topics that clients may use.
+func (o *offsets) ofGroup(ctx context.Context, group string) (all map[queue]int64, err error) {
+	err = retry(ctx, func() error {
+		g := kmsg.NewOffsetFetchRequestGroup()
+		g.Group = group
+		req := kmsg.NewPtrOffsetFetchRequest()
+		req.Groups = append(req.Groups, g)
+		resp, err := req.RequestWith(ctx, o.store.client)
+		if err != nil {
+			return err
+		}
+		all = map[queue]int64{}
+		for _, g := range resp.Groups {
+			err = cmp.Or(err, kerr.ErrorForCode(g.ErrorCode))
+			for _, t := range g.Topics {
+				for _, p := range t.Partitions {
+					if topic := rocketName(t.Topic); p.Offset >= 0 && checkTopic(topic) == nil {
+						all[queue{topic, p.Partition}] = p.Offset
+					}
+				}
+			}
+		}
+		return err
+	})
+	return all, err
+}
+
+// groupNames returns the groups that have no Kafka members.
+func (o *offsets) groupNames(ctx context.Context) (names []string, err error) {
+	err = retry(ctx, func() error {
+		resp, err := kmsg.NewPtrListGroupsRequest().RequestWith(ctx, o.store.client)
+		if err != nil {
+			return err
+		}
+		names = nil
+		for _, g := range resp.Groups {
+			if g.ProtocolType == "" {
+				names = append(names, g.Group)
+			}
+		}
+		return kerr.ErrorForCode(resp.ErrorCode)
+	})
+	return names, err
+}
+
+// deleteGroup deletes the offsets of a group, if it has any.
+func (o *offsets) deleteGroup(ctx context.Context, group string) error {
+	return retry(ctx, func() error {
+		req := kmsg.NewPtrDeleteGroupsRequest()
+		req.Groups = []string{group}
+		resp, err := req.RequestWith(ctx, o.store.client)
+		if err != nil || resp.Groups[0].ErrorCode == kerr.GroupIDNotFound.Code {
+			return err
+		} else if resp.Groups[0].ErrorCode == kerr.NonEmptyGroup.Code {
+			return sharedGroup(group)
+		}
+		return kerr.ErrorForCode(resp.Groups[0].ErrorCode)
+	})
 }
 
 // prepare makes the cluster create its topic of offsets, which could take longer than a client waits.

@@ -133,9 +133,33 @@ func (c *client) pull(topic string, offset int64, wait time.Duration, more field
 	f := queueFields(topic, fields{"queueOffset": fmt.Sprint(offset), "maxMsgNums": "32", "sysFlag": "2", "suspendTimeoutMillis": fmt.Sprint(wait.Milliseconds())})
 	maps.Copy(f, more)
 	resp := c.call(remoting.Pull, f, "")
-	messages, err := remoting.ParseMessages(resp.Body)
+	return resp, c.messages(resp)
+}
+
+func (c *client) messages(f *remoting.Frame) []remoting.Message {
+	c.t.Helper()
+	messages, err := remoting.ParseMessages(f.Body)
 	require.NoError(c.t, err)
-	return resp, messages
+	return messages
+}
+
+// delivered adds the properties that every message has when a consumer gets it.
+func delivered(p properties) properties {
+	p["MSG_REGION"], p["TRACE_ON"], p["CLUSTER"] = "DefaultRegion", "true", "DefaultCluster"
+	return p
+}
+
+// offset returns the result of a request about queue 0 of orders.
+func (c *client) offset(code int32, more fields) string {
+	c.t.Helper()
+	return c.must(code, queueFields("orders", more), "").Fields["offset"]
+}
+
+// restartGateway returns a client of the new gateway.
+func restartGateway(t *testing.T, c *brokertest.C) *client {
+	require.NoError(t, c.RocketMQ().Kill())
+	require.NoError(t, c.RocketMQ().Start())
+	return connect(t, c)
 }
 
 // readAll returns the bodies in queue 0 of a topic, once no further message has arrived for quiet.

@@ -35,7 +35,7 @@ func TestKafkaAndRocketMQReadEachOther(t *testing.T) {
 		_, got := cl.pull("orders", 1, 0, nil)
 		require.Len(t, got[0].Properties["UNIQ_KEY"], 32)
 		delete(got[0].Properties, "UNIQ_KEY")
-		require.Equal(t, properties{"KEYS": "k2", "a": "b"}, got[0].Properties)
+		require.Equal(t, delivered(properties{"KEYS": "k2", "a": "b"}), got[0].Properties)
 
 		r := franz.ReadAll(t, c, "orders")[0]
 		require.Equal(t, []string{"k1", "from RocketMQ"}, []string{string(r.Key), string(r.Value)})
@@ -123,7 +123,7 @@ func TestSecuredClusterOfOneBroker(t *testing.T) {
 func TestSixteenRetriesThenADeadLetter(t *testing.T) {
 	virtual(t, func(t *testing.T, c *brokertest.C) {
 		cl := connect(t, c)
-		cl.send("orders", "poison", properties{"UNIQ_KEY": "id"})
+		id := cl.send("orders", "poison", properties{"UNIQ_KEY": "id"}).Fields["msgId"]
 		_, got := cl.pull("orders", 0, 0, nil)
 		for attempt, next := 1, int64(0); ; attempt++ {
 			began := time.Now()
@@ -139,7 +139,9 @@ func TestSixteenRetriesThenADeadLetter(t *testing.T) {
 		}
 		_, got = cl.pull("%DLQ%billing", 0, 0, nil)
 		require.Equal(t, []string{"poison"}, bodies(got))
-		require.Equal(t, properties{"UNIQ_KEY": "id", "ORIGIN_MESSAGE_ID": "id", "RETRY_TOPIC": "orders"}, got[0].Properties)
+		require.Equal(t, delivered(properties{
+			"UNIQ_KEY": "id", "ORIGIN_MESSAGE_ID": id, "RETRY_TOPIC": "orders", "DELAY": "0", "REAL_TOPIC": "%RETRY%billing", "REAL_QID": "0",
+		}), got[0].Properties)
 		require.Equal(t, 16, clustertest.Count(t, c, event.RocketMQRetry))
 		require.Equal(t, 1, clustertest.Count(t, c, event.RocketMQDeadLetter))
 	}, brokersim.RocketMQDelayLevels(100*time.Millisecond, 200*time.Millisecond, 300*time.Millisecond, 400*time.Millisecond))
@@ -156,8 +158,10 @@ func TestHalfMessages(t *testing.T) {
 		cl.decide(yes, remoting.Commit)
 		cl.decide(no, remoting.Rollback)
 		cl.decide(no, remoting.Commit)
-		for range 15 {
-			require.Equal(t, "never", cl.next().Fields["msgId"])
+		for i := range 15 {
+			checkBack := cl.next()
+			require.Equal(t, "never", checkBack.Fields["msgId"])
+			require.Equal(t, fmt.Sprint(i+1), cl.messages(checkBack)[0].Properties["TRANSACTION_CHECK_TIMES"])
 		}
 		require.Equal(t, []string{"yes"}, cl.readAll("orders", time.Second))
 		require.Equal(t, []string{"never"}, cl.readAll("TRANS_CHECK_MAX_TIME_TOPIC", time.Second))

@@ -17,6 +17,7 @@ import (
 func TestRejections_NameTheirCause(t *testing.T) {
 	virtual(t, func(t *testing.T, c *brokertest.C) {
 		cl := connect(t, c)
+		c.CreateTopic("limited", 1, 3, "max.message.bytes=1048588")
 		for _, tc := range []struct {
 			code   int32
 			fields fields
@@ -25,18 +26,21 @@ func TestRejections_NameTheirCause(t *testing.T) {
 			words  string
 		}{
 			{200050, nil, "", remoting.NotSupported, "pop consumption"},
-			{12, nil, "", remoting.NotSupported, "query by key"},
-			{206, nil, "", remoting.NotSupported, "request 206"},
+			{remoting.Send, sendFields("orders", properties{"TIMER_DEL_UNIQKEY": "id"}), "x", remoting.NotSupported, "recall"},
+			{26, nil, "", remoting.NotSupported, "request GET_BROKER_CONFIG (26)"},
+			{9999, nil, "", remoting.NotSupported, "request 9999"},
+			{remoting.CreateTopic, fields{"topic": "new", "writeQueueNums": "1", "perm": "9"}, "", remoting.SystemError, "6 for both"},
+			{remoting.DeleteTopic, fields{"topic": "__consumer_offsets"}, "", remoting.NoSuchTopic, "belong to the cluster"},
 			{remoting.Send, sendFields("orders", properties{"REPLY_TO_CLIENT": "me"}), "x", remoting.NotSupported, "request and reply"},
 			{remoting.CheckFilter, nil, `{"subscriptionData":{"expressionType":"SQL92"}}`, remoting.BadFilter, "SQL"},
 			{remoting.Pull, queueFields("orders", fields{"queueOffset": "0", "maxMsgNums": "1", "sysFlag": "0", "expressionType": "SQL92"}), "", remoting.BadFilter, "SQL"},
 			{remoting.Send, sendFields("__rocketmq_pending", nil), "x", remoting.NoSuchTopic, "belong to the cluster"},
-			{remoting.Route, fields{"topic": "a|b"}, "", remoting.NoSuchTopic, "use letters"},
+			{remoting.Route, fields{"topic": "a b"}, "", remoting.NoSuchTopic, "use letters"},
 			{remoting.Send, fields{"topic": "orders", "queueId": "1"}, "x", remoting.SystemError, "queues 0 to 0"},
 			{remoting.Send, fields{"topic": "orders", "queueId": "one"}, "x", remoting.SystemError, "field queueId"},
 			{remoting.Send, sendFields("orders", properties{"__rocketmq.half": "x"}), "x", remoting.IllegalMessage, "belong to the gateway"},
 			{remoting.Send, sendFields("orders", properties{"TIMER_DELAY_SEC": "259201"}), "x", remoting.IllegalMessage, "three days"},
-			{remoting.Send, sendFields("orders", nil), strings.Repeat("x", 2<<20), remoting.IllegalMessage, "max.message.bytes"},
+			{remoting.Send, sendFields("limited", nil), strings.Repeat("x", 2<<20), remoting.IllegalMessage, "max.message.bytes"},
 			{remoting.Send, sendFields("orders", nil), strings.Repeat("x", 4<<20+1), remoting.IllegalMessage, "4194304 bytes"},
 			{remoting.SendBatch, fields{"b": "orders", "e": "0"}, "short", remoting.IllegalMessage, "of the batch"},
 			{remoting.Heartbeat, nil, "{", remoting.SystemError, "JSON"},

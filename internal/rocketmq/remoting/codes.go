@@ -24,6 +24,34 @@ const (
 	LitePull        = 361
 )
 
+// Request codes that administrative tools send.
+const (
+	QueryByKey          = 12
+	AllTopicConfigs     = 21
+	BrokerStatus        = 28
+	EarliestTime        = 32
+	ViewMessage         = 33
+	PutValue            = 100
+	GetValue            = 101
+	DeleteValue         = 102
+	ClusterInfo         = 106
+	UpdateGroup         = 200
+	AllGroupConfigs     = 201
+	TopicStatus         = 202
+	ConsumerConnections = 203
+	ProducerConnections = 204
+	ListTopics          = 206
+	DeleteGroup         = 207
+	ConsumerProgress    = 208
+	DeleteTopic         = 215
+	DeleteRoute         = 216
+	ResetOffsets        = 222
+	ListClusterTopics   = 224
+	GroupsOfTopic       = 300
+	TopicConfig         = 351
+	GroupConfig         = 352
+)
+
 // Request codes that a broker sends.
 const (
 	CheckTransaction = 39
@@ -32,17 +60,21 @@ const (
 
 // Result codes of responses.
 const (
-	Success        = 0
-	SystemError    = 1
-	NotSupported   = 3
-	IllegalMessage = 13
-	NotAvailable   = 14 // clients retry
-	NoSuchTopic    = 17
-	NothingNew     = 19
-	NothingMatched = 20
-	OffsetMoved    = 21
-	NotFound       = 22
-	BadFilter      = 23
+	Success         = 0
+	SystemError     = 1
+	NotSupported    = 3
+	IllegalMessage  = 13
+	NotAvailable    = 14 // clients retry
+	NoPermission    = 16
+	NoSuchTopic     = 17
+	NothingNew      = 19
+	NothingMatched  = 20
+	OffsetMoved     = 21
+	NotFound        = 22
+	BadFilter       = 23
+	NoSubscription  = 24
+	OldSubscription = 25
+	NotOnline       = 206
 )
 
 // Values of the field commitOrRollback of EndTransaction. Any other value means that the producer does not know yet.

@@ -1,6 +1,8 @@
 package remoting
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -8,6 +10,8 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 )
 
 const (
@@ -19,8 +23,10 @@ const (
 	responseFlag = 1
 	oneWayFlag   = 2
 
-	// version is RocketMQ's number for its release 5.3.
-	version = 473
+	// VersionName is the release of RocketMQ that the gateway resembles.
+	VersionName = "V5_3_3"
+	// Version is RocketMQ's number for that release.
+	Version = 479
 )
 
 // Errors for bytes that are not a frame. After one of them the connection cannot be read any further.
@@ -43,16 +49,73 @@ type Frame struct {
 	Remark   string
 	Fields   Fields
 	Body     []byte
+
+	// Language and Version describe the sender of a frame that was read. [Frame.Append] ignores them.
+	Language string
+	Version  int32
 }
 
+// A Scalar is the text of a JSON value. RocketMQ converts freely between strings, numbers and booleans, and its C++
+// client relies on that.
+type Scalar string
+
+func (s *Scalar) UnmarshalJSON(b []byte) error {
+	switch {
+	case b[0] == '"':
+		return json.Unmarshal(b, (*string)(s))
+	case b[0] == '{' || b[0] == '[':
+		return fmt.Errorf("%.40s is not a string, a number or a boolean", b)
+	case b[0] != 'n': // null leaves the value empty
+		*s = Scalar(b)
+	}
+	return nil
+}
+
+// Name returns the name of an enumeration's value, which clients send as a name in any case or as an index of names. It
+// returns "" for an unknown value.
+func (s Scalar) Name(names ...string) string {
+	for i, name := range names {
+		if strings.EqualFold(string(s), name) || string(s) == strconv.Itoa(i) {
+			return name
+		}
+	}
+	return ""
+}
+
+// An Int32 or an Int64 is an integer that JSON may have as a number or as a string.
+type (
+	Int32 int32
+	Int64 int64
+)
+
+func (n *Int32) UnmarshalJSON(b []byte) error { return json.Unmarshal(bytes.Trim(b, `"`), (*int32)(n)) }
+func (n *Int64) UnmarshalJSON(b []byte) error { return json.Unmarshal(bytes.Trim(b, `"`), (*int64)(n)) }
+
+// languages are in the order of their numbers.
+var languages = []string{"JAVA", "CPP", "DOTNET", "PYTHON", "DELPHI", "ERLANG", "RUBY", "OTHER", "HTTP", "GO", "PHP", "OMS", "RUST", "NODE_JS"}
+
 type jsonHeader struct {
-	Code     int32  `json:"code"`
-	Language any    `json:"language"` // clients send a name or a number
-	Version  int32  `json:"version"`
-	Opaque   int32  `json:"opaque"`
-	Flag     int32  `json:"flag"`
-	Remark   string `json:"remark,omitempty"`
+	Code     Int32  `json:"code"`
+	Language Scalar `json:"language"`
+	Version  Int32  `json:"version"`
+	Opaque   Int32  `json:"opaque"`
+	Flag     Int32  `json:"flag"`
+	Remark   Scalar `json:"remark,omitempty"`
 	Fields   Fields `json:"extFields,omitempty"`
+}
+
+// decodeJSON decodes a header whose fields may be any scalars.
+func (h *jsonHeader) decodeJSON(b []byte) error {
+	lenient := struct {
+		*jsonHeader
+		Fields map[string]Scalar `json:"extFields"`
+	}{jsonHeader: h}
+	err := json.Unmarshal(b, &lenient)
+	h.Fields = make(Fields, len(lenient.Fields))
+	for name, value := range lenient.Fields {
+		h.Fields[name] = string(value)
+	}
+	return err
 }
 
 // ReadFrame reads one frame. It allocates memory for the bytes that arrive, not for the announced length.
@@ -96,7 +159,7 @@ func decodeFrame(b []byte) (*Frame, error) {
 	var h jsonHeader
 	switch format {
 	case 0:
-		if err := json.Unmarshal(header, &h); err != nil {
+		if err := h.decodeJSON(header); err != nil {
 			return nil, fmt.Errorf("%w: its header is not RocketMQ's JSON: %w", ErrMalformed, err)
 		}
 	case 1:
@@ -107,17 +170,18 @@ func decodeFrame(b []byte) (*Frame, error) {
 		return nil, fmt.Errorf("%w: its header has the unknown format %d", ErrMalformed, format)
 	}
 	return &Frame{
-		Code: h.Code, Opaque: h.Opaque, Response: h.Flag&responseFlag != 0, OneWay: h.Flag&oneWayFlag != 0,
-		Binary: format == 1, Remark: h.Remark, Fields: h.Fields, Body: in.b,
+		Code: int32(h.Code), Opaque: int32(h.Opaque), Response: h.Flag&responseFlag != 0, OneWay: h.Flag&oneWayFlag != 0,
+		Binary: format == 1, Remark: string(h.Remark), Fields: h.Fields, Body: in.b,
+		Language: cmp.Or(h.Language.Name(languages...), "OTHER"), Version: int32(h.Version),
 	}, nil
 }
 
 func (h *jsonHeader) decodeBinary(b []byte) (ok bool) {
 	in := reader{b: b}
-	h.Code = int32(in.uint16())
-	in.bytes(3) // language and version
-	h.Opaque, h.Flag = in.int32(), in.int32()
-	h.Remark = string(in.bytes(int(in.int32())))
+	h.Code = Int32(in.uint16())
+	h.Language, h.Version = Scalar(strconv.Itoa(int(in.number(1)))), Int32(in.uint16())
+	h.Opaque, h.Flag = Int32(in.int32()), Int32(in.int32())
+	h.Remark = Scalar(in.bytes(int(in.int32())))
 	fields := reader{b: in.bytes(int(in.int32()))}
 	h.Fields = Fields{}
 	for len(fields.b) > 0 {
@@ -129,7 +193,7 @@ func (h *jsonHeader) decodeBinary(b []byte) (ok bool) {
 
 // Append appends the encoded frame to b.
 func (f *Frame) Append(b []byte) []byte {
-	h := jsonHeader{Code: f.Code, Language: "JAVA", Version: version, Opaque: f.Opaque, Remark: f.Remark, Fields: f.Fields}
+	h := jsonHeader{Code: Int32(f.Code), Language: "JAVA", Version: Version, Opaque: Int32(f.Opaque), Remark: Scalar(f.Remark), Fields: f.Fields}
 	if f.Response {
 		h.Flag |= responseFlag
 	}
@@ -154,10 +218,10 @@ func (h *jsonHeader) encodeBinary() []byte {
 		fields = append32(append16(fields, name), h.Fields[name])
 	}
 	b := binary.BigEndian.AppendUint16(nil, uint16(h.Code))
-	b = binary.BigEndian.AppendUint16(append(b, 0), version) // language 0 is Java
+	b = binary.BigEndian.AppendUint16(append(b, 0), Version) // language 0 is Java
 	b = binary.BigEndian.AppendUint32(b, uint32(h.Opaque))
 	b = binary.BigEndian.AppendUint32(b, uint32(h.Flag))
-	return append32(append32(b, h.Remark), fields)
+	return append32(append32(b, string(h.Remark)), fields)
 }
 
 // append16 and append32 append a length of that many bits, and then the data.

@@ -23,12 +23,11 @@ const (
 	MaxBodyBytes = 4 << 20
 	// MaxPropertiesBytes is the size of the largest encoded properties of a message.
 	MaxPropertiesBytes = math.MaxInt16
-	// MaxTopicBytes is the length of the longest topic name.
+	// MaxTopicBytes is the length of the longest topic name, except for the topics of groups.
 	MaxTopicBytes = 127
-	// MaxBatchMessages is the largest number of messages in one batch.
-	MaxBatchMessages = 10_000
 
-	messageMagic = 0xDAA320A7
+	messageMagic   = 0xDAA320A7
+	longTopicMagic = 0xDAA320AB // the length of the topic has two bytes
 )
 
 // A Message is a message as a consumer gets it. Its body is never compressed.
@@ -59,6 +58,14 @@ func ParseProperties(text string) Properties {
 	return p
 }
 
+// Size returns the bytes of the encoded properties, if all of them can be encoded.
+func (p Properties) Size() (bytes int) {
+	for name, value := range p {
+		bytes += len(name) + len(value) + 2
+	}
+	return bytes
+}
+
 // Encode returns the properties in the order of their names. It leaves out those that the format cannot hold, because
 // they contain a separator or exceed MaxPropertiesBytes. Records from Kafka's clients may have such headers.
 func (p Properties) Encode() string {
@@ -77,7 +84,11 @@ func (p Properties) Encode() string {
 // address of both the producer and the broker.
 func (m *Message) Append(b []byte, host netip.AddrPort) []byte {
 	start, be := len(b), binary.BigEndian
-	for _, n := range [...]uint32{0, messageMagic, crc32.ChecksumIEEE(m.Body) & math.MaxInt32, uint32(m.Queue), uint32(m.Flag)} {
+	magic := uint32(messageMagic)
+	if len(m.Topic) > MaxTopicBytes {
+		magic = longTopicMagic
+	}
+	for _, n := range [...]uint32{0, magic, crc32.ChecksumIEEE(m.Body) & math.MaxInt32, uint32(m.Queue), uint32(m.Flag)} {
 		b = be.AppendUint32(b, n)
 	}
 	b = be.AppendUint64(be.AppendUint64(b, uint64(m.Offset)), uint64(m.Physical))
@@ -87,7 +98,11 @@ func (m *Message) Append(b []byte, host netip.AddrPort) []byte {
 	b = be.AppendUint32(b, uint32(m.Attempts))
 	b = be.AppendUint64(b, 0) // the position of the half message
 	b = append32(b, m.Body)
-	b = append(append(b, byte(len(m.Topic))), m.Topic...)
+	if magic == longTopicMagic {
+		b = append16(b, m.Topic)
+	} else {
+		b = append(append(b, byte(len(m.Topic))), m.Topic...)
+	}
 	b = append16(b, m.Properties.Encode())
 	be.PutUint32(b[start:], uint32(len(b)-start))
 	return b
@@ -107,14 +122,18 @@ func MessageID(host netip.AddrPort, physical int64) string {
 func ParseMessages(b []byte) (all []Message, err error) {
 	for in := (reader{b: b}); len(in.b) > 0; {
 		var m Message
-		in.bytes(12) // size, magic number and checksum
+		_, magic, _ := in.int32(), in.number(4), in.int32() // the others are the size and the checksum
 		m.Queue, m.Flag, m.Offset, m.Physical = in.int32(), in.int32(), in.int64(), in.int64()
 		in.bytes(4)
 		m.Born, _ = in.int64(), in.bytes(8)
 		m.Stored, _ = in.int64(), in.bytes(8)
 		m.Attempts, _ = in.int32(), in.bytes(8)
 		m.Body = in.bytes(int(in.int32()))
-		m.Topic = string(in.bytes(int(in.number(1))))
+		if magic == longTopicMagic {
+			m.Topic = string(in.bytes(in.uint16()))
+		} else {
+			m.Topic = string(in.bytes(int(in.number(1))))
+		}
 		m.Properties = ParseProperties(string(in.bytes(in.uint16())))
 		if in.failed {
 			return nil, fmt.Errorf("message %d is cut off", len(all)+1)
@@ -127,9 +146,6 @@ func ParseMessages(b []byte) (all []Message, err error) {
 // ParseBatch decodes the body of a batch that a producer sends. It sets the flag, body and properties of each message.
 func ParseBatch(b []byte) (all []Message, err error) {
 	for in := (reader{b: b}); len(in.b) > 0; {
-		if len(all) == MaxBatchMessages {
-			return nil, fmt.Errorf("the batch has more than %d messages; send several batches", MaxBatchMessages)
-		}
 		var m Message
 		in.bytes(12) // size, and two numbers that are always zero
 		m.Flag = in.int32()

@@ -23,25 +23,36 @@ func frame(format byte, header, body string) []byte {
 
 var (
 	jsonFrame   = frame(0, `{"code":105,"language":"GO","version":317,"opaque":6,"flag":2,"new":1,"extFields":{"topic":"orders"}}`, "body")
-	binaryFrame = frame(1, "\x00\x69\x00\x01\x3d\x00\x00\x00\x06\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x11\x00\x05topic\x00\x00\x00\x06orders", "body")
-	batch       = []byte("\x00\x00\x00\x1c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x07\x00\x00\x00\x02hi\x00\x04a\x01b\x02")
+	binaryFrame = frame(1, "\x00\x69\x09\x01\x3d\x00\x00\x00\x06\x00\x00\x00\x02\x00\x00\x00\x00\x00\x00\x00\x11\x00\x05topic\x00\x00\x00\x06orders", "body")
+	scalarFrame = frame(0, `{"code":"10","language":1,"version":"63","opaque":7,"remark":null,
+		"extFields":{"queueId":-1,"bornTimestamp":9007199254740993,"batch":false,"properties":null,"topic":"a\u0001"}}`, "")
+	batch = []byte("\x00\x00\x00\x1c\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x07\x00\x00\x00\x02hi\x00\x04a\x01b\x02")
 )
 
 func TestReadFrame_BothFormats(t *testing.T) {
 	for isBinary, b := range map[bool][]byte{false: jsonFrame, true: binaryFrame} {
 		f, err := ReadFrame(bytes.NewReader(b))
 		require.NoError(t, err)
-		require.Equal(t, &Frame{Code: Route, Opaque: 6, OneWay: true, Binary: isBinary, Fields: Fields{"topic": "orders"}, Body: []byte("body")}, f)
+		require.Equal(t, &Frame{Code: Route, Opaque: 6, OneWay: true, Binary: isBinary, Fields: Fields{"topic": "orders"}, Body: []byte("body"), Language: "GO", Version: 317}, f)
 		again, err := ReadFrame(bytes.NewReader(f.Append(nil)))
 		require.NoError(t, err)
+		f.Language, f.Version = "JAVA", Version
 		require.Equal(t, f, again)
 	}
+}
+
+// RocketMQ's C++ client writes numbers and booleans where Java's writes strings, and the other way round.
+func TestReadFrame_AnyScalarInAnyField(t *testing.T) {
+	f, err := ReadFrame(bytes.NewReader(scalarFrame))
+	require.NoError(t, err)
+	fields := Fields{"queueId": "-1", "bornTimestamp": "9007199254740993", "batch": "false", "properties": "", "topic": "a\x01"}
+	require.Equal(t, &Frame{Code: Send, Opaque: 7, Fields: fields, Body: []byte{}, Language: "CPP", Version: 63}, f)
 }
 
 func TestReadFrame_RejectsMalformedFrames(t *testing.T) {
 	for _, b := range [][]byte{
 		{0, 0, 0, 0}, {0xff, 0, 0, 0}, {0, 0, 0, 4, 0, 0, 0, 9}, frame(2, "{}", ""), frame(0, `{"code":"x"}`, ""),
-		frame(1, "\x00\x69", ""), frame(0, strings.Repeat(" ", maxHeaderBytes)+"{}", ""),
+		frame(0, `{"extFields":{"a":[]}}`, ""), frame(1, "\x00\x69", ""), frame(0, strings.Repeat(" ", maxHeaderBytes)+"{}", ""),
 	} {
 		_, err := ReadFrame(bytes.NewReader(b))
 		require.ErrorIs(t, err, ErrMalformed)
@@ -59,8 +70,14 @@ func TestMessages(t *testing.T) {
 	got, err = ParseBatch(batch)
 	require.NoError(t, err)
 	require.Equal(t, []Message{{Flag: 7, Properties: Properties{"a": "b"}, Body: []byte("hi")}}, got)
-	_, err = ParseBatch(bytes.Repeat(batch, MaxBatchMessages+1))
-	require.ErrorContains(t, err, "several batches")
+	got, err = ParseBatch(bytes.Repeat(batch, 10_001))
+	require.NoError(t, err)
+	require.Len(t, got, 10_001, "only its bytes limit a batch")
+
+	m.Topic = strings.Repeat("t", 200)
+	got, err = ParseMessages(m.Append(nil, host))
+	require.NoError(t, err)
+	require.Equal(t, []Message{m}, got)
 }
 
 // compressed returns a body in each codec, by sysFlag.
@@ -90,6 +107,7 @@ func TestDecompress(t *testing.T) {
 func FuzzFrame(f *testing.F) {
 	f.Add(jsonFrame)
 	f.Add(binaryFrame)
+	f.Add(scalarFrame)
 	f.Fuzz(func(t *testing.T, b []byte) {
 		first, err := ReadFrame(bytes.NewReader(b))
 		if err != nil || len(b) > maxHeaderBytes/8 {
