@@ -3,6 +3,7 @@ package rocketmq
 import (
 	"bufio"
 	"context"
+	"io"
 	"os"
 	"os/exec"
 	"regexp"
@@ -18,6 +19,7 @@ import (
 // A program is a process that ends with its test.
 type program struct {
 	t    *testing.T
+	in   io.Writer
 	out  *bufio.Reader
 	kill func()
 }
@@ -29,13 +31,13 @@ func startProgram(t *testing.T, env []string, name string, args ...string) progr
 	cmd.Env = append(os.Environ(), env...)
 	kill := func() { cancel(); cmd.Wait() }
 	t.Cleanup(kill)
-	_, err := cmd.StdinPipe() // it stays open until the program or the test ends
+	in, err := cmd.StdinPipe() // it stays open until the program or the test ends
 	require.NoError(t, err)
 	out, err := cmd.StdoutPipe()
 	require.NoError(t, err)
 	cmd.Stderr = cmd.Stdout
 	require.NoError(t, cmd.Start())
-	return program{t, bufio.NewReader(out), kill}
+	return program{t, in, bufio.NewReader(out), kill}
 }
 
 // await returns the next line that matches.
@@ -68,7 +70,7 @@ func runJava(t *testing.T, jars, source string, s server) {
 	classes := dir + string(os.PathListSeparator) + jars
 	out, err := exec.CommandContext(t.Context(), "javac", "-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC", "-proc:none", "-cp", classes, "-d", dir, source).CombinedOutput()
 	require.NoError(t, err, "%s", out)
-	startProgram(t, nil, "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-Duser.home="+dir,
+	startProgram(t, nil, "java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m", "-Duser.home="+dir, "-Djava.io.tmpdir="+dir,
 		"-Drocketmq.namesrv.addr="+s.nameServer, // for the clients that a library creates by itself
 		"-cp", classes, strings.TrimSuffix(source, ".java"), s.nameServer).await("^passed")
 }
@@ -83,6 +85,11 @@ func testJavaFeatures(t *testing.T, s server, jars string) {
 	s.createTopics(t, 1, "plain", "delayed", "failing", "%DLQ%failing", "transactions", "stuck", "%DLQ%stuck")
 	s.createTopics(t, 3, "ordered")
 	runJava(t, jars, "Features.java", s)
+}
+
+func TestMQAdmin(t *testing.T) {
+	_, s := start(t)
+	runJava(t, classPath(t, "tools.xml"), "Admin.java", s)
 }
 
 func TestSpringStarter(t *testing.T) {

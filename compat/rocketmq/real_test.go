@@ -40,6 +40,8 @@ func TestRealRocketMQ_Go(t *testing.T) { testFeatures(t, startRocketMQ(t)) }
 
 func TestRealRocketMQ_Java(t *testing.T) { testJavaFeatures(t, startRocketMQ(t), serverJars(t)) }
 
+func TestRealRocketMQ_Admin(t *testing.T) { runJava(t, serverJars(t), "Admin.java", startRocketMQ(t)) }
+
 func TestRealRocketMQ_Speed(t *testing.T) {
 	serverJars(t)
 	t.Run("RocketMQ", func(t *testing.T) { measure(t, startRocketMQ(t), "one copy, in the page cache") })
