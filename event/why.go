@@ -33,19 +33,19 @@ const (
 
 var rules = map[Kind]func(Event) string{
 	BrokerStarted:       always("The broker first recovers its logs from disk and then registers. It leads no partition until the coordinator unfences it."),
-	BrokerStopped:       always("Its partitions got new leaders before it stopped, so no client had to wait."),
+	BrokerStopped:       always("Before it stopped, it handed each partition that it led to another in-sync replica, if there was one."),
 	BrokerKilled:        always(killedRule),
 	BrokerPoweredOff:    always(powerOffRule),
 	BrokerPaused:        always(pausedRule),
 	BrokerResumed:       always(resumedRule),
 	BrokerFailed:        always(failedRule),
 	CoordinatorStarted:  always("The coordinator needs a majority of its nodes to make decisions. A node that starts late catches up from the others."),
-	CoordinatorKilled:   always("Brokers keep working without it. If it was the active node, metadata changes wait until a majority has elected another."),
-	CoordinatorPowerOff: always("Brokers keep working without it. Decisions that a majority of the nodes had on disk are not lost."),
+	CoordinatorKilled:   always("Running brokers need no coordinator to replicate records. If it was the active node, metadata changes wait until a majority has elected another."),
+	CoordinatorPowerOff: always("Decisions that a majority of the nodes had on disk are not lost."),
 	CoordinatorPaused:   always(pausedRule),
 	CoordinatorResumed:  always(resumedRule),
 	CoordinatorFailed:   always(failedRule),
-	ClientKilled:        always("The client cannot commit or leave its group, so it keeps its partitions until its session times out."),
+	ClientKilled:        always("The client cannot commit or say that it is leaving. If it is in a group, it stays a member until its session times out."),
 	FaultInjected:       always("This fault was injected on request. It lasts until it is healed."),
 	FaultHealed:         always("The cluster now recovers from the effects of the fault by itself."),
 	Lost:                always("Only the newest events are kept."),
@@ -61,8 +61,8 @@ var rules = map[Kind]func(Event) string{
 	TopicExtended:      always("Keys may now map to different partitions, so records with the same key may be in two partitions."),
 	TopicDeleted:       always("Each broker deletes its replicas of the topic when it learns of the deletion."),
 	LeaderElected:      electionRule,
-	LeaderLost:         always("No live replica is known to have every acknowledged record. The partition stays unavailable so that no record is lost."),
-	ISRShrunk:          always("Acknowledgements now wait only for the remaining in-sync replicas. A removed replica has to catch up before it can rejoin."),
+	LeaderLost:         always("No live replica is known to have every committed record. The partition is unavailable until it has a leader again."),
+	ISRShrunk:          always("Acknowledgements no longer wait for a removed replica. It has to catch up before it can rejoin."),
 	ISRGrown:           always("The added replica has every committed record. Acknowledgements now wait for it, and it can be elected leader."),
 	ELRChanged:         elrRule,
 
@@ -95,7 +95,9 @@ var rules = map[Kind]func(Event) string{
 		"Its partitions are assigned to other members. The records that it holds are delivered again when their locks expire."),
 	GroupMemberReplaced: always("The new process has the same instance id, so it takes over the partitions of the previous process without a rebalance."),
 	GroupGeneration:     always("All members have joined, or the rebalance timeout has passed. The group leader now assigns the partitions."),
-	GroupStable:         always("Each partition belongs to one member. Only members of this generation may commit offsets."),
+	GroupStable: byGroupType("No partition has more than one owner. Only members of this generation may commit offsets.",
+		"Every member owns the partitions of its target. A commit with an outdated member epoch is rejected.",
+		"Every member has its assignment. Members may share a partition, because each record is locked for one of them."),
 	GroupTarget:         always("The target says who will own which partition. Each member moves toward it with its own heartbeats."),
 	GroupMemberRevoking: always("No other member gets these partitions before this one has confirmed the revocation. It keeps consuming its other partitions."),
 	GroupMemberAssigned: byGroupType("",
@@ -159,14 +161,16 @@ func registrationRule(e Event) string {
 func electionRule(e Event) string {
 	election := payload.Of[payload.Election](e.Data)
 	switch why := election.Why; {
+	case election.Unclean && strings.Contains(why, "last known leader"):
+		return "No replica can prove that it has every committed record. The last known leader is elected, because it is the most likely to have them."
 	case election.Unclean:
 		return "No live replica is known to have every committed record. This topic allows an unclean election, which favors availability."
 	case strings.HasPrefix(why, "preferred replica"):
 		return "The new leader is in sync and first in the partition's list of replicas. Preferring it keeps leaders spread over the brokers."
 	case strings.HasPrefix(why, "from the ELR"):
-		return "The new leader is out of sync, yet it has every committed record, because nothing could be committed after it left the in-sync replicas."
+		return "The new leader was out of sync, yet it has every committed record, because nothing could be committed after it left the in-sync replicas."
 	}
-	return "The new leader is in sync, so it has every record that was ever acknowledged with acks=all."
+	return "The new leader is in sync, so it has every committed record. Only committed records are acknowledged with acks=all."
 }
 
 func elrRule(e Event) string {

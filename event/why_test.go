@@ -29,3 +29,11 @@ func TestWhy_DependsOnTheKindOfElection(t *testing.T) {
 	require.Contains(t, elected("from the ELR: first live replica of [2], which hold all committed records", false), "out of sync, yet")
 	require.Contains(t, elected("unclean: first live replica, no eligible replica is live", true), "unclean")
 }
+
+func TestWhy_OnlyAClassicGroupHasGenerations(t *testing.T) {
+	for kind := range rules {
+		for _, groupType := range []string{"consumer", "share"} {
+			require.NotContains(t, Why(Event{Kind: kind, Data: map[string]any{"type": groupType}}), "generation", kind)
+		}
+	}
+}
