@@ -47,16 +47,19 @@ func New(c *brokersim.Cluster, bootstrap string) *Clients {
 
 // Handles reports whether a command is one for Do.
 func Handles(line string) bool {
-	return strings.HasPrefix(line, "producer ") || strings.HasPrefix(line, "consumer ")
+	return strings.HasPrefix(line, "producer ") || strings.HasPrefix(line, "consumer ") || strings.HasPrefix(line, minISRCommand)
 }
 
-// Do runs a command: "producer start", "producer stop", "producer acks 0" (or 1, or all), "consumer add" or
-// "consumer kill".
+// Do runs a command: "producer start", "producer stop", "producer acks 0" (or 1, or all), "consumer add",
+// "consumer kill" or "topic min.insync.replicas 2".
 func (cs *Clients) Do(line string) error {
 	cs.mu.Lock()
 	defer cs.mu.Unlock()
 	if cs.closed {
 		return brokersim.ErrClosed
+	}
+	if value, ok := strings.CutPrefix(line, minISRCommand); ok {
+		return cs.setMinISR(value)
 	}
 	switch line {
 	case "producer start":
@@ -75,7 +78,7 @@ func (cs *Clients) Do(line string) error {
 	case "consumer kill":
 		return cs.killConsumer()
 	}
-	return fmt.Errorf("there is no command %.40q; the toolbar has producer start, stop and acks, and consumer add and kill", line)
+	return fmt.Errorf("there is no command %.40q; the toolbar has producer start, stop and acks, consumer add and kill, and topic min.insync.replicas", line)
 }
 
 // report shows the state in the viewer. If step is not "", the viewer also gets a step with this explanation.

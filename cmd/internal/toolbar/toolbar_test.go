@@ -3,6 +3,7 @@
 package toolbar
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/event"
 )
 
 func TestClients_ProduceAndConsumeOnCommand(t *testing.T) {
@@ -28,7 +30,21 @@ func TestClients_ProduceAndConsumeOnCommand(t *testing.T) {
 		require.NoError(t, clients.Do("consumer kill"))
 		c.Must(brokersim.GroupStable(group, 1))
 
+		require.ErrorContains(t, clients.Do("topic min.insync.replicas 3"), "from 1 to 2")
+		require.True(t, Handles("topic min.insync.replicas 2"))
+		require.NoError(t, clients.Do("topic min.insync.replicas 2"))
+		require.NoError(t, clients.Do("producer acks all"))
+		require.NoError(t, c.Followers(topic, 0)[0].Kill())
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		for e := range c.Events(ctx, 0) {
+			if e.Kind == event.UnderMinISR {
+				break
+			}
+		}
+		require.NoError(t, ctx.Err(), "a leader rejects a write")
 		require.NoError(t, clients.Do("producer stop"))
+		require.NoError(t, clients.Do("producer acks 1")) // which ends the retries
 		written := func() (n int64) {
 			time.Sleep(3 * pause)
 			for p := range int32(3) {
