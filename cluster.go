@@ -383,7 +383,7 @@ func (c *Cluster) becomeReady(ctx context.Context) error {
 	if err := context.Cause(ctx); err != nil { // Wait ignores ctx if the condition holds at once
 		return err
 	}
-	c.env.Trace.Tap(nil).Add(trace.Entry{Kind: trace.Ready})
+	c.env.Trace.Tap(nil).Add(trace.Entry{Kind: trace.Ready, Config: c.configs})
 	close(c.clientsAllowed)
 	return nil
 }

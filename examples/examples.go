@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/examples/acks/acks"
@@ -58,6 +59,11 @@ var All = []Example{
 	{"reassign", "a partition moves to an added broker under load, step by step", reassign.Run},
 	{"logs-pipeline", "several applications write logs, a group aggregates them in parallel, a broker dies on the way", logspipeline.Run},
 	{"zookeeper", "a ZooKeeper client watches the brokers and a partition while the leader dies", watcher.Run},
+}
+
+// Drawn returns the examples whose subject the viewer draws. The others have a page too, but no place in its menu.
+func Drawn() []Example {
+	return slices.DeleteFunc(slices.Clone(All), func(e Example) bool { return e.Name == "logs-pipeline" || e.Name == "zookeeper" })
 }
 
 // Main runs the example called name as a program. The exit status is 1 if the example ended with an error or a

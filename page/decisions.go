@@ -24,18 +24,18 @@ func (r *run) patchFor(e brokersim.Event) tree {
 	if r.image == nil {
 		return patch
 	}
-	topic := r.image.TopicByName(e.Topic)
 	switch group := payload.Of[payload.Group](e.Data).ID; {
 	case e.Kind == event.TopicCreated || e.Kind == event.TopicExtended:
-		return r.missingPartitions(topic)
-	case e.Kind == event.LeaderElected || e.Kind == event.LeaderLost:
-		if part := child(patch["parts"], partition(e.Topic, e.Part)); part != nil && topic != nil && int(e.Part) < len(topic.Partitions) {
-			p := topic.Partitions[e.Part]
-			part["isr"], part["elr"] = ids(p.ISR), ids(p.ELR)
-		}
-	case group != "" && e.Kind != event.GroupDeleted:
+		return r.missingPartitions(r.image.TopicByName(e.Topic))
+	case placementEvents[e.Kind]:
+		return with(patch, "parts", r.placementPatch())
+	case e.Kind == event.ConfigChanged && payload.Of[payload.ConfigChange](e.Data).Name == "min.insync.replicas":
+		return with(patch, "parts", r.minISRPatch())
+	case e.Kind == event.GroupDeleted:
+		delete(r.ownerships, group)
+	case group != "" && patch["marks"] == nil:
 		if meta := r.groupMetadata(group); meta != nil {
-			if changes := r.groupPatch(group, meta); changes != nil {
+			if changes := r.groupPatch(group, meta, e.Kind == event.GroupRebalancing); changes != nil {
 				return nest(changes, "groups", group)
 			}
 			if child(r.unchangedGroup["groups"], group) == nil {
@@ -68,13 +68,8 @@ func (r *run) missingPartitions(topic *metadata.Topic) tree {
 		if r.now.at("parts", name) != nil {
 			continue
 		}
-		part := tree{
-			"topic": topic.Name, "leader": int64(p.Leader), "epoch": int64(p.LeaderEpoch),
-			"on": ids(p.Replicas), "isr": ids(p.ISR), "elr": ids(p.ELR),
-		}
-		if p.Moving() {
-			part["adding"], part["removing"] = ids(p.Adding()), ids(p.Removing())
-		}
+		part := placement(p)
+		part["topic"] = topic.Name
 		parts[name] = part
 	}
 	if len(parts) == 0 {
@@ -134,8 +129,8 @@ func memberNames(members []consumergroup.Member) map[string]string {
 }
 
 // groupPatch returns the changes of the group that was decoded last, or nil.
-func (r *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
-	if r.decodedGroup.shown && r.now.at("groups", id, "broker") == r.groupCoordinator(id) {
+func (r *run) groupPatch(id string, meta *consumergroup.Metadata, rebalancing bool) tree {
+	if r.decodedGroup.shown && (!rebalancing || len(child(child(r.now["groups"], id), "from")) == 0) && r.now.at("groups", id, "broker") == r.groupCoordinator(id) {
 		return nil
 	}
 	r.decodedGroup.shown = true
@@ -165,10 +160,13 @@ func (r *run) groupPatch(id string, meta *consumergroup.Metadata) tree {
 	}
 	if meta.Type == consumergroup.ShareGroup {
 		now["sharers"] = sharers
+	} else if from := r.ownershipOf(id).moves(owners, rebalancing); len(from) > 0 {
+		now["from"] = from
 	}
 	before := maps.Clone(child(r.now["groups"], id))
 	delete(before, "read") // offsets and locks are no part of the group's metadata
 	delete(before, "locks")
+	delete(before, "stopped")
 	return diff(before, now)
 }
 

@@ -50,6 +50,9 @@ func (r *run) fail(last uint64, violations []violation) {
 	for i, l := range lines {
 		if i == 0 {
 			l.Chapter, r.failure = "Result", &failure{r.schedule, violations[0].client}
+			if r.example {
+				r.result = &result{l.Step, r.score()}
+			}
 		}
 		if n := r.narrate(l); i == 0 {
 			r.open = n

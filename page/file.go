@@ -22,7 +22,7 @@ var assets embed.FS
 // scripts lists the viewer's scripts in the order in which they run.
 var scripts = []string{
 	"element.js", "run.js", "layout.js", "lanes.js", "overview.js", "clients.js", "messages.js", "faults.js",
-	"record.js", "story.js", "live.js", "page.js",
+	"owners.js", "shares.js", "narrow.js", "record.js", "story.js", "predict.js", "replay.js", "live.js", "page.js",
 }
 
 // A recording is the data that is embedded in the page as JSON. assets/run.js documents the format.
@@ -102,7 +102,16 @@ func (r *Recorder) recording() recording {
 		t.endSeries()
 		t.flush(false)
 		r.wakeIfNew(t, last, changedAt)
-		rec.Runs = append(rec.Runs, recordedRun{t.name, t.failure, t.start, t.lines})
+		lines := t.lines
+		if t.example {
+			lines = withoutAnnouncements(lines)
+		}
+		if i == len(r.runs)-1 {
+			if l, ok := comparison(r.runs); ok {
+				lines = append(slices.Clip(lines), l)
+			}
+		}
+		rec.Runs = append(rec.Runs, recordedRun{t.name, t.failure, t.start, lines})
 		if i == 0 || !t.example {
 			rec.Run, rec.At = i, t.openingLine()
 		}

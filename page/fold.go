@@ -2,7 +2,7 @@ package page
 
 import (
 	"fmt"
-	"slices"
+	"regexp"
 	"strings"
 
 	"github.com/brokersim/brokersim"
@@ -28,18 +28,13 @@ var registrations = map[event.Kind]brokersim.Registration{
 }
 
 // fold returns the patch that an event applies to a state, using only the event's own data. Log ends, high
-// watermarks and committed offsets change without events; see traffic.go.
+// watermarks and committed offsets change without events; see traffic.go. Leaders and replicas are in placement.go.
 func fold(s state, e brokersim.Event) tree {
 	if process, ok := processes[e.Kind]; ok {
 		return s.foldProcess(e, process)
 	}
 	if as, ok := registrations[e.Kind]; ok {
-		broker := payload.Of[payload.Registration](e.Data).Broker
-		patch := nest(string(as), "brokers", key(broker), "as")
-		if e.Kind == event.BrokerFenced || e.Kind == event.BrokerUnregistered {
-			patch["parts"] = s.removeFromISRs(int64(broker))
-		}
-		return patch
+		return nest(string(as), "brokers", key(payload.Of[payload.Registration](e.Data).Broker), "as")
 	}
 	switch e.Kind {
 	case event.BrokerDecommissioned:
@@ -66,13 +61,12 @@ func fold(s state, e brokersim.Event) tree {
 		return nest(nil, "transactions", payload.Of[payload.Transaction](e.Data).ID)
 	case event.GroupDeleted:
 		return nest(nil, "groups", payload.Of[payload.Group](e.Data).ID)
-	}
-	name := partition(e.Topic, e.Part)
-	if e.Part < 0 || s.at("parts", name) == nil {
-		return nil
-	}
-	if change := s.foldPartition(name, e); change != nil {
-		return nest(change, "parts", name)
+	case event.ReplicaRemoved:
+		if name := partition(e.Topic, e.Part); s.at("parts", name) != nil {
+			return nest(nil, "parts", name, "logs", numberOf(e.Node))
+		}
+	case event.ShareArchived, event.ShareDeadLetters:
+		return s.foldArchived(e)
 	}
 	return nil
 }
@@ -80,11 +74,29 @@ func fold(s state, e brokersim.Event) tree {
 // faultOf returns the state of the fault that an event has injected. The viewer draws it by its type and its ends.
 func faultOf(e brokersim.Event) tree {
 	f := payload.Of[payload.Fault](e.Data)
-	fault := tree{"what": f.What, "node": e.Node, "isolates": isolates(e), "type": f.Type}
+	fault := tree{"what": faultText(f), "node": e.Node, "isolates": isolates(e), "type": f.Type}
 	if f.From != nil {
 		fault["from"], fault["to"] = f.From, f.To
 	}
 	return fault
+}
+
+var latencyText = regexp.MustCompile(`^(\S+)±(\S+) between (.*) and (.*)$`)
+
+// faultText returns the description of a fault. It spells out a latency, whose event has the notation of the shell.
+func faultText(f payload.Fault) string {
+	m := latencyText.FindStringSubmatch(f.What)
+	if m == nil {
+		return f.What
+	}
+	delay, ends := "a delay of "+m[1], " between "+m[3]+" and "+m[4]
+	if m[2] != "0s" {
+		delay += " plus up to " + m[2]
+	}
+	if m[3] == m[4] {
+		ends = " among " + m[3]
+	}
+	return delay + ends
 }
 
 // isolates reports whether an event is about a fault that cuts its node off from all other nodes.
@@ -105,19 +117,6 @@ func (s state) foldProcess(e brokersim.Event, process brokersim.Process) tree {
 		patch["active"], patch["term"] = nil, nil
 	}
 	return patch
-}
-
-// removeFromISRs returns the patch of the partitions that removes a broker from every ISR.
-func (s state) removeFromISRs(broker int64) tree {
-	changed := tree{}
-	parts, _ := s["parts"].(tree)
-	for name, part := range parts {
-		isr, _ := part.(tree)["isr"].([]any)
-		if i := slices.Index(isr, any(broker)); i >= 0 {
-			changed[name] = tree{"isr": slices.Delete(slices.Clone(isr), i, i+1)}
-		}
-	}
-	return changed
 }
 
 // foldDecommission returns the patch that removes a broker and its logs. The broker may have stopped before it
@@ -141,7 +140,7 @@ func (s state) foldDeletion(topic string) tree {
 			gone[name] = nil
 		}
 	}
-	return tree{"parts": gone}
+	return tree{"parts": gone, "marks": gone}
 }
 
 func (s state) foldGroup(e brokersim.Event, to string) tree {
@@ -151,25 +150,6 @@ func (s state) foldGroup(e brokersim.Event, to string) tree {
 		change["members"] = int64(g.Members)
 	}
 	return nest(change, "groups", g.ID)
-}
-
-func (s state) foldPartition(name string, e brokersim.Event) tree {
-	switch e.Kind {
-	case event.LeaderElected:
-		election := payload.Of[payload.Election](e.Data)
-		return tree{"leader": int64(election.Leader), "epoch": int64(election.Epoch)}
-	case event.LeaderLost:
-		return tree{"leader": int64(-1), "epoch": int64(payload.Of[payload.Election](e.Data).Epoch)}
-	case event.ISRShrunk, event.ISRGrown:
-		return tree{"isr": ids(payload.Of[payload.ISRChange](e.Data).ISR)}
-	case event.ReassignmentBegun, event.ReassignmentCompleted, event.ReassignmentCancelled:
-		return foldReassignment(child(s["parts"], name), e)
-	case event.ReplicaRemoved:
-		return nest(nil, "logs", numberOf(e.Node))
-	case event.ELRChanged:
-		return tree{"elr": ids(payload.Of[payload.ELRChange](e.Data).ELR)}
-	}
-	return nil
 }
 
 // toInt64 returns a number of a state, or 0 if it is missing.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -42,7 +43,7 @@ func (r *run) tellAppend(p *part, b *batch, m message, duplicate bool, ms float6
 	if w == nil || w.part != "" && w.part != p.name || w.broker != "" && w.broker != key(m.Broker) || p.log(m.Broker).newestEpoch() < w.epoch {
 		return
 	}
-	g.wanted, g.followed, g.shown = nil, b, [messageKinds]bool{}
+	g.wanted, g.followed, g.shown, g.committed = nil, b, [messageKinds]bool{}, false
 	records, offsets := plural(m.Count, "record"), offsetsText(m.First, m.Count)
 	step := fmt.Sprintf("%s sends %s to broker %d", m.Client, records, m.Broker)
 	why := fmt.Sprintf("Broker %d appends %s of %s. ", m.Broker, offsets, p.name) + map[int16]string{
@@ -80,12 +81,19 @@ func (r *run) tellMessage(p *part, m message, ms float64) {
 		if g.followed.acks == -1 {
 			step = fmt.Sprintf("The high watermark is %d, and the ack is sent", hw)
 			why = fmt.Sprintf("Every replica in the ISR has %s. Records below the high watermark are committed.", offsets)
-			r.flush(false)
-			ask = acknowledgementQuestion(r.now, p.name)
+			if g.committed {
+				step, why = fmt.Sprintf("Broker %d sends the ack", m.Broker), fmt.Sprintf("With acks=all, it had to wait until the high watermark passed %s.", offsets)
+			} else {
+				r.flush(false)
+				ask, g.committed = g.firstTime(acknowledgementQuestion(r.now, p.name)), true
+			}
 		}
 	case errorMessage:
 		step = fmt.Sprintf("Broker %d cannot acknowledge %s", m.Broker, offsets)
 		why = fmt.Sprintf("It responds with %s. The producer does not know whether the batch will stay in the log.", m.Error)
+		if r.now.isIsolated(key(m.Broker)) && g.followed.acks == -1 {
+			ask = g.firstTime(isolatedWriteQuestion(m.Broker))
+		}
 	case fetchMessage:
 		step = fmt.Sprintf("%s fetches %s of %s", m.Client, offsets, p.name)
 		why = fmt.Sprintf("A consumer gets only records below the high watermark, which is %d.", hw)
@@ -99,6 +107,36 @@ func (r *run) tellMessage(p *part, m message, ms float64) {
 		return
 	}
 	r.tellStep(p, m, line{MS: ms, Step: step, Why: why, Ask: ask})
+}
+
+// tellCommitted adds a step for the high watermark that lets a consumer fetch a span with the followed batch, unless
+// the step of the ack has shown it.
+func (r *run) tellCommitted(p *part, l *replicaLog, s span, ms float64) {
+	g := &r.guide
+	if g.followed == nil || g.committed {
+		return
+	}
+	for b := range p.batchesIn(l, s) {
+		if b == g.followed {
+			g.committed = true
+			step := fmt.Sprintf("The high watermark of %s is %d", p.name, l.HighWatermark)
+			r.narrate(line{
+				MS: ms, Kind: "message.committed", Part: p.name, Say: step, Step: step, Record: &recordID{p.name, b.epoch, b.first},
+				Why: fmt.Sprintf("Every replica in the ISR has %s. Records below the high watermark are committed, and consumers may read them.", offsetsText(b.first, b.next-b.first)),
+			})
+			r.traffic.change(p, ms) // the fetch itself is not in that line
+		}
+	}
+}
+
+// tellPointed adds a step for a record that an example points out, and marks its cell.
+func (r *run) tellPointed(p *part, e *trace.Entry, ms float64) {
+	l := line{MS: ms, Kind: "story.said", Part: p.name, Say: e.Detail, Record: p.recordAt(p.leaderLog(), e.First)}
+	if l.Step, l.Why = splitSentence(e.Detail); e.Text != "" {
+		l.Set = nest(e.Text, "marks", p.name, key(e.First))
+	}
+	r.guide.pointed = l.Record
+	r.narrate(l)
 }
 
 // tellStep completes and adds the line for a message about the followed batch.

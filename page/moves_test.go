@@ -3,33 +3,25 @@ package page
 import (
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"github.com/brokersim/brokersim"
 )
 
-// Folding the events leads to the same state as a snapshot.
+// The recorded lines lead to the same state as a snapshot.
 func TestFold_TracksReassignmentsAndAddedAndRemovedBrokers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		c, err := brokersim.New(t.Context(), brokersim.InMemoryClients(), brokersim.Brokers(2), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
+		r := New("test")
+		c, err := brokersim.New(t.Context(), r.Option(), brokersim.InMemoryClients(), brokersim.Brokers(2), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 2))
 		require.NoError(t, err)
 		defer c.Close()
-		before := c.Snapshot()
-		folded := stateOf(before)
+		var folded state
 		after := func(err error) {
 			t.Helper()
 			require.NoError(t, err)
-			time.Sleep(time.Second)
-			now := c.Snapshot()
-			for e := range c.Events(t.Context(), before.Seq) {
-				if merge(folded, fold(folded, e)); e.Seq == now.Seq {
-					break
-				}
-			}
-			before = now
-			seen := stateOf(now)
+			folded, _, _ = recorded{c, t, r}.shown()
+			seen := stateOf(c.Snapshot())
 			require.Equal(t, seen["brokers"], folded["brokers"])
 			for _, list := range []string{"on", "isr", "adding", "removing"} {
 				require.ElementsMatch(t, seen.at("parts", "orders-0", list), folded.at("parts", "orders-0", list), list)

@@ -11,8 +11,10 @@ func (r *run) noteFetch(p *part, e *trace.Entry, ms float64) {
 	if tr.killed[e.Client] {
 		return // its last fetch was still waiting at the broker
 	}
-	l, s, by := p.log(e.Broker), span{e.First, e.Next}, tr.consumer(e.Client)
+	l, s := p.log(e.Broker), span{e.First, e.Next}
 	r.advance(p, l, e.HighWatermark, ms)
+	r.tellCommitted(p, l, s, ms)
+	by := tr.consumer(e.Client)
 	by.use(p, e.Broker)
 	by.fetched, by.member = by.fetched+e.Count, by.member || r.isMember(e.Client, p.name)
 	tr.fetched += min(e.Count, p.fetched.add(s))

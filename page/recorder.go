@@ -69,6 +69,7 @@ type run struct {
 	example  bool      // the run belongs to an example, so its records hold no data of a user
 	schedule string    // the seed and the faults, if the run belongs to a fault search
 	failure  *failure  // set by Fail
+	result   *result   // of an example, once the run has ended
 	zero     time.Time // the time of the first event
 
 	start       state // replaced, and never modified, so that a page can be built without the mutex
@@ -79,8 +80,11 @@ type run struct {
 	last        int            // N of the newest line
 	lineOfEvent map[uint64]int // line numbers by Seq; an Everyday event has no line, and maps to that of its cause
 
-	lastSeen       uint64          // Seq of the newest event
-	image          *metadata.Image // the newest metadata
+	lastSeen       uint64                 // Seq of the newest event
+	image          *metadata.Image        // the newest metadata
+	placed         *metadata.Image        // the metadata whose leaders and replicas the state has
+	config         *metadata.BrokerConfig // nil until the cluster is ready
+	ownerships     map[string]*ownership  // by group
 	decodedGroup   decodedGroup
 	unchangedGroup tree // a patch that only tells the viewer which group a line is about; such lines share it
 	routineSeries  routineSeries
@@ -99,12 +103,14 @@ type line struct {
 	Cause int       `json:"cause,omitempty"` // N of the line that caused this one
 	Say   string    `json:"say,omitempty"`
 	Why   string    `json:"why,omitempty"`
+	Kafka string    `json:"kafka,omitempty"` // how Kafka differs from what the line shows
 	Ask   *question `json:"ask,omitempty"`
 	Set   tree      `json:"set,omitempty"` // a merge patch of the state
 
 	Step     string     `json:"step,omitempty"`    // the headline, if the viewer stops at this line
 	Chapter  string     `json:"chapter,omitempty"` // the title of the chapter that begins here
 	Record   *recordID  `json:"record,omitempty"`  // the record that the line is about
+	Table    *table     `json:"table,omitempty"`   // is drawn in place of the cluster
 	Messages []message  `json:"messages,omitempty"`
 	Of       int        `json:"of,omitempty"`      // how many messages there were, if Messages is a sample
 	Batches  batchViews `json:"batches,omitempty"` // those that are new or have changed
@@ -118,7 +124,7 @@ const maxLines = 100_000
 func (r *Recorder) begin(s state) *run {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := &run{start: s.clone(), now: s.clone(), lineOfEvent: map[uint64]int{}, traffic: newTraffic(), guide: newGuide()}
+	t := &run{start: s.clone(), now: s.clone(), lineOfEvent: map[uint64]int{}, ownerships: map[string]*ownership{}, traffic: newTraffic(), guide: newGuide()}
 	r.runs = append(r.runs, t)
 	return t
 }
@@ -153,8 +159,15 @@ func (r *Recorder) add(t *run, e brokersim.Event) {
 	}
 	t.flush(false)
 	named := t.withMemberNames(e)
-	l.Say, l.Ask, l.Set = event.Narrate(named), questionFor(t.now, e), t.patchFor(e)
-	t.markStep(&l, named)
+	t.tellStop(e, ms)
+	t.tellTimeout(named, cause, ms)
+	l.Say, l.Set = event.Narrate(named), t.patchFor(e)
+	merge(tree(t.now), l.Set) // the explanation and the question depend on the state after the event
+	l.Set = with(l.Set, "silent", t.silencePatch(named, ms))
+	t.explainEvent(&l, named)
+	if t.markStep(&l, named); l.Step != "" {
+		l.Ask = t.guide.firstTime(t.questionFor(named))
+	}
 	t.lineOfEvent[e.Seq] = t.append(l)
 	t.afterEvent(e, l.Part, t.last)
 }
@@ -188,6 +201,9 @@ func (r *run) append(l line) (n int) {
 	l.N = r.last
 	if len(r.lines) > 0 {
 		l.MS = max(l.MS, r.lines[len(r.lines)-1].MS) // an event gets its time before it waits for the mutex
+	}
+	if r.example && r.guide.repeats(l) {
+		l.Step = ""
 	}
 	merge(tree(r.now), l.Set)
 	l.weight = l.weigh()

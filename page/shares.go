@@ -1,6 +1,10 @@
 package page
 
 import (
+	"slices"
+
+	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 )
 
@@ -8,8 +12,9 @@ import (
 
 // locks says how many records of a share partition each member id holds. They are valid for one leader epoch.
 type locks struct {
-	epoch int32
-	held  map[string]int64
+	epoch    int32
+	held     map[string]int64
+	inFlight []trace.Delivery
 }
 
 func (r *run) noteSettled(p *part, e *trace.Entry, ms float64) {
@@ -27,7 +32,7 @@ func (r *run) noteLocks(p *part, e *trace.Entry, ms float64) {
 	if _, known := p.committed[e.Group]; !known && e.Locks != nil {
 		r.setOffset(p, e.Group, commit{offset: e.Next, ms: ms})
 	}
-	r.traffic.changedLocks[groupPartition{e.Group, p}] = locks{e.Epoch, e.Locks}
+	r.traffic.changedLocks[groupPartition{e.Group, p}] = locks{e.Epoch, e.Locks, slices.Clone(e.InFlight)}
 }
 
 // addLockPatches adds the changes of the share partitions' locks to the patches of the groups.
@@ -42,8 +47,30 @@ func (r *run) addLockPatches(patches tree) {
 				byName[name] = n
 			}
 		}
+		records := [][]any{}
+		for _, d := range l.inFlight {
+			records = append(records, []any{d.First, d.Last, d.State, d.Count, r.decodedGroup.names[d.Member]})
+		}
 		before, _ := r.now.at("groups", at.group, "locks", at.part.name).(tree)
-		setAt(patches, diff(before, tree{"epoch": int64(l.epoch), "by": byName}), at.group, "locks", at.part.name)
+		setAt(patches, diff(before, tree{"epoch": int64(l.epoch), "by": byName, "records": records}), at.group, "locks", at.part.name)
 	}
 	clear(r.traffic.changedLocks)
+}
+
+// foldArchived returns the patch that marks the records of a ShareArchived or ShareDeadLetters event, because the start
+// offset will pass them like records that were processed. It marks at most maxNotable records of a partition.
+func (s state) foldArchived(e brokersim.Event) tree {
+	name, word, marks := partition(e.Topic, e.Part), "archived", tree{}
+	first, _ := e.Data["first"].(int64)
+	last, _ := e.Data["last"].(int64)
+	if e.Data["records"] != last-first+1 || e.Data["error"] != nil || s.at("parts", name) == nil {
+		return nil // the event does not say which of these offsets it is about, or nothing has changed
+	}
+	if e.Kind == event.ShareDeadLetters {
+		word = "dead letter"
+	}
+	for offset := first; offset <= last && len(marks)+len(child(s["marks"], name)) < maxNotable; offset++ {
+		marks[key(offset)] = word
+	}
+	return nest(marks, "marks", name)
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/internal/observe/trace"
+	"github.com/brokersim/brokersim/metadata"
 )
 
 // A guide chooses the lines at which the viewer stops: the steps. They are the narration of an example, the
@@ -21,20 +22,28 @@ type guide struct {
 	ready bool           // the cluster has started, and no verdict has ended the run
 	told  map[string]int // by kind of line, the steps since the last action or chapter
 
-	written  string // the partition that was written last
-	wanted   *wish  // which batch to follow next; nil: none
-	followed *batch // nil: none
-	shown    [messageKinds]bool
+	written   string // the partition that was written last
+	wanted    *wish  // which batch to follow next; nil: none
+	followed  *batch // nil: none
+	shown     [messageKinds]bool
+	committed bool // a step has shown that the high watermark has passed it
 
-	elected  map[string]int // by partition, the line of an election whose leader has not committed a record yet
-	returned map[int64]int  // by broker, the line of its start or resumption, unless a fault or a reassignment has followed
-	fenced   int            // the line of the newest fencing
-	assigned int            // the line of the newest assignment of a group
-	removal  removal        // for the event.LogTruncated that comes next
+	previous [2]string       // the headline and the explanation of the newest step
+	pointed  *recordID       // the record that an example has last pointed out
+	decision *metadata.Image // the result of the newest decision about partitions that has a step
+	asked    map[string]bool // see firstTime
+	acted    map[string]int  // by node, the line of the newest action on it; "" stands for the network
+
+	elected     map[string]int // by partition, the line of an election whose leader has not committed a record yet
+	returned    map[int64]int  // by broker, the line of its start or resumption, unless a fault or a reassignment has followed
+	fenced      int            // the line of the newest fencing
+	rebalancing int            // the line of the newest start of a rebalance
+	assigned    int            // the line of the newest assignment of a group
+	removal     removal        // for the event.LogTruncated that comes next
 }
 
 func newGuide() guide {
-	return guide{told: map[string]int{}, elected: map[string]int{}, returned: map[int64]int{}}
+	return guide{told: map[string]int{}, elected: map[string]int{}, returned: map[int64]int{}, asked: map[string]bool{}, acted: map[string]int{}}
 }
 
 // allows reports whether there may be another step of a kind, and counts it if so.
@@ -54,11 +63,12 @@ var actions = map[event.Kind]bool{
 
 // effects says how many events of a kind become steps after one action. The others are only listed.
 var effects = map[event.Kind]int{
-	event.BrokerFenced: 3, event.CoordinatorActive: 2, event.LeaderElected: 2, event.LeaderLost: 1, event.ISRShrunk: 1, event.ISRGrown: 2,
+	event.BrokerGone: 1, event.SessionExpired: 1, event.BrokerFenced: 3, event.CoordinatorActive: 2, event.LeaderElected: 2, event.LeaderLost: 1, event.ISRShrunk: 1, event.ISRGrown: 1,
 	event.LogTruncated: 2, event.LogDamaged: 1, event.UnderMinISR: 1, event.TopicCreated: 2, event.TopicDeleted: 2,
 	event.ReassignmentBegun: 1, event.ReassignmentCompleted: 1, event.ReassignmentCancelled: 1,
 	event.GroupMemberLeft: math.MaxInt, event.GroupMemberExpired: math.MaxInt, event.GroupMemberReplaced: math.MaxInt, event.GroupStable: math.MaxInt,
 	event.GroupMemberRevoking: math.MaxInt, event.GroupConverted: math.MaxInt,
+	event.ShareReleased: 2, event.ShareArchived: 2, event.ShareDeadLetters: 2,
 	event.TransactionEnded: 2, event.TransactionTimedOut: 2, event.ProducerFenced: 2, event.ClientRefused: 2, event.ZooKeeperSessionExpired: 2,
 }
 
@@ -76,7 +86,10 @@ func (r *run) markStep(l *line, e brokersim.Event) {
 		broker, _ := strconv.Atoi(numberOf(e.Node))
 		l.Step = fmt.Sprintf("Broker %d begins epoch %d at offset %d", broker, g.wanted.epoch, payload.Of[payload.EpochStart](e.Data).Offset)
 		l.Messages = []message{{Kind: metadataMessage, Part: l.Part, Broker: int32(broker)}}
-	case e.Kind == event.ISRShrunk && l.Cause == g.fenced && l.Cause != 0: // the fencing has said so
+	case (e.Kind == event.ISRShrunk || e.Kind == event.ISRGrown) && l.Set == nil: // an earlier step has shown the whole decision
+	case e.Kind == event.BrokerFenced && !onlyShrinksISRs(l.Set): // the election that follows is the step
+	case e.Kind == event.ShareLoaded && toInt64(r.now.at("parts", l.Part, "epoch")) > 0 && g.allows(l.Kind, 1):
+		l.Step = fmt.Sprintf("Broker %s delivers %s again from offset %v", numberOf(e.Node), l.Part, e.Data["start"])
 	case e.Kind == event.TopicCreated && strings.HasPrefix(e.Topic, "__"):
 	case e.Kind == event.LogTruncated && g.removal.lost.count > 0 && g.allows("loss", 3):
 		l.Step = fmt.Sprintf("Broker %s truncates %s", numberOf(e.Node), plural(g.removal.lost.count, "acknowledged record"))
@@ -88,18 +101,34 @@ func (r *run) markStep(l *line, e brokersim.Event) {
 	if e.Kind == event.LogTruncated {
 		l.Record = cmp.Or(g.removal.lost.first, g.removal.first)
 	}
-	if l.Step == "" {
-		l.Ask = nil
+	if first, ok := e.Data["first"].(int64); ok && strings.HasPrefix(l.Kind, "share.") {
+		if p := r.traffic.parts[brokersim.TopicPartition{Topic: e.Topic, Partition: e.Part}]; p != nil {
+			l.Record = p.recordAt(p.leaderLog(), first)
+		}
 	}
 }
 
-// causeOf returns the line that is shown as the cause of an event. It is the event's own cause, with two exceptions: a
-// broker joins the ISR because it has returned, and a controlled shutdown does not follow from the broker's start.
+// onlyShrinksISRs reports whether the patch of a fencing changes partitions, but none of their leaders.
+func onlyShrinksISRs(patch tree) bool {
+	parts := child(patch, "parts")
+	for name := range parts {
+		if child(parts, name)["leader"] != nil {
+			return false
+		}
+	}
+	return len(parts) > 0
+}
+
+// causeOf returns the line that is shown as the cause of an event. It is the event's own cause, with three exceptions: a
+// broker joins the ISR because it has returned, a fetch fails because of what was done to one of its ends or to the
+// network, and a controlled shutdown does not follow from the broker's start.
 func (r *run) causeOf(e brokersim.Event) int {
 	joined := payload.Of[payload.ISRChange](e.Data).Joined
 	switch {
 	case e.Kind == event.ISRGrown && len(joined) == 1 && r.guide.returned[int64(joined[0])] != 0:
 		return r.guide.returned[int64(joined[0])]
+	case e.Kind == event.FetcherFailed && e.Cause == 0:
+		return max(r.guide.acted[fmt.Sprint("broker-", e.Data["leader"])], r.guide.acted[e.Node], r.guide.acted[""])
 	case e.Kind == event.BrokerShuttingDown:
 		return 0
 	}
@@ -110,7 +139,12 @@ func (r *run) causeOf(e brokersim.Event) int {
 func (r *run) afterEvent(e brokersim.Event, name string, n int) {
 	g, tr, l := &r.guide, &r.traffic, &r.lines[len(r.lines)-1]
 	p := tr.parts[brokersim.TopicPartition{Topic: e.Topic, Partition: e.Part}]
+	if actions[e.Kind] && e.Kind != event.ClientKilled {
+		g.acted[e.Node] = n
+	}
 	switch e.Kind {
+	case event.GroupRebalancing:
+		g.rebalancing = n
 	case event.BrokerStarted, event.BrokerResumed:
 		if broker, err := strconv.ParseInt(numberOf(e.Node), 10, 32); err == nil && g.ready {
 			g.returned[broker] = n
@@ -174,25 +208,33 @@ func (r *run) forgetRemoved(e brokersim.Event) {
 // headline returns a short sentence for an event. narration is its usual, more detailed description.
 func headline(e brokersim.Event, narration string) string {
 	part, group := partition(e.Topic, e.Part), payload.Of[payload.Group](e.Data)
-	member := cmp.Or(group.Link, group.Member)
+	member := memberOf(e)
 	switch e.Kind {
 	case event.FaultInjected:
 		if isolates(e) {
 			return capitalize(strings.Replace(e.Node, "-", " ", 1)) + " is isolated from the other nodes"
 		}
 		fault := payload.Of[payload.Fault](e.Data)
-		if len(fault.What) > maxHeadline && fault.Type == "latency" {
+		if fault.Type == "latency" {
 			return "The network delays messages" // the line above the headline names the links
 		}
 		return "Fault: " + fault.What
 	case event.FaultHealed:
-		what := payload.Of[payload.Fault](e.Data).What
+		what := faultText(payload.Of[payload.Fault](e.Data))
 		if isolates(e) {
 			return capitalize(strings.TrimSuffix(what, " isolated from all other nodes")) + " is reachable again"
 		}
 		return "Healed: " + what
 	case event.ClientKilled:
 		return clientOf(e.Node) + " is killed"
+	case event.BrokerGone:
+		return fmt.Sprintf("The coordinator notices that broker %v is gone", payload.Of[payload.Registration](e.Data).Broker)
+	case event.SessionExpired:
+		return fmt.Sprintf("Broker %v's session timeout runs out", payload.Of[payload.Registration](e.Data).Broker)
+	case event.ShareReleased, event.ShareArchived, event.ShareDeadLetters:
+		_, what, _ := strings.Cut(narration, part+": ")
+		what, _, _ = strings.Cut(what, ": ")
+		return capitalize(what)
 	case event.BrokerFenced:
 		return fmt.Sprintf("The coordinator fences broker %v", payload.Of[payload.Registration](e.Data).Broker)
 	case event.LeaderElected:
@@ -229,6 +271,12 @@ func headline(e brokersim.Event, narration string) string {
 	return capitalize(narration)
 }
 
+// memberOf returns the name of the member in an event of a group.
+func memberOf(e brokersim.Event) string {
+	group := payload.Of[payload.Group](e.Data)
+	return cmp.Or(group.Link, group.Member)
+}
+
 // brokersText returns "Broker 1 joins" or "Brokers 1 and 2 join".
 func brokersText(brokers []int32, verb string) string {
 	if len(brokers) == 1 {
@@ -238,7 +286,7 @@ func brokersText(brokers []int32, verb string) string {
 }
 
 // commonWord matches a text that begins with an ordinary word. Other texts may begin with a name, whose case matters.
-var commonWord = regexp.MustCompile(`^(a|after|all|at|broker|client|coordinator|during|each|every|everything|fault|generation|group|guaranteed|allowed|acknowledged|it|its|lines|meanwhile|nothing|of|one|only|orders|power|rejected|the|three|topic|transaction|transactional|when|who)(:? |$)`)
+var commonWord = regexp.MustCompile(`^(a|after|all|at|broker|client|coordinator|during|each|every|everything|fault|generation|group|guaranteed|allowed|acknowledged|it|its|lines|meanwhile|nothing|of|offset|four|that|consumers|one|only|orders|power|rejected|the|three|topic|transaction|transactional|when|who)(:? |$)`)
 
 func capitalize(text string) string {
 	if commonWord.MatchString(text) {
@@ -252,7 +300,7 @@ func (r *run) noteNarration(e *trace.Entry, ms float64) {
 	l := line{MS: ms, Say: e.Text, Step: capitalize(e.Text), Why: e.Detail}
 	switch e.Kind {
 	case trace.Ready:
-		r.guide.ready, r.guide.wanted = true, &wish{}
+		r.guide.ready, r.guide.wanted, r.config = true, &wish{}, e.Config
 		r.traffic.touch(ms)
 		l.Kind, l.Say, l.Step, l.Chapter = "cluster.ready", "the cluster is ready", "The cluster is running", "Start"
 		l.Why = "Every partition has a leader, which accepts writes, and its followers are in sync."
@@ -275,15 +323,14 @@ func (r *run) noteNarration(e *trace.Entry, ms float64) {
 		clear(r.guide.told)
 		l.Kind, l.Chapter, l.Say = "story.chapter", capitalize(e.Text), e.Detail
 		l.Step, l.Why = splitSentence(e.Detail)
+		l.Set = r.forgetMoves()
 	case trace.Said:
 		l.Kind, l.Part = "story.said", r.newTopicInUse()
 		if e.Detail == "" {
 			l.Step, l.Why = splitSentence(e.Text)
 		}
 	case trace.Verdict:
-		r.guide.ready, r.guide.wanted, r.guide.followed = false, nil, nil
-		l.Kind, l.Chapter = "story.verdict", "Result"
-		l.Step, l.Why = r.verdictHeadline(e.Text, ms), e.Text
+		l = r.resultLine(e, ms)
 	default:
 		return
 	}
@@ -319,34 +366,35 @@ func splitSentence(text string) (head, rest string) {
 	return capitalize(text), ""
 }
 
-var verdictCount = regexp.MustCompile(`([\w-]+)=(\d+)(?:[ ,]|$)`)
-
-// maxCounts is how many figures the scoreboard has room for.
-const maxCounts = 4
-
-// verdictHeadline returns the headline for an example's result. If the example has not counted for itself, the
-// figures of the verdict become the scoreboard.
-func (r *run) verdictHeadline(verdict string, ms float64) string {
-	tr := &r.traffic
-	tr.touch(ms)
-	if found := verdictCount.FindAllStringSubmatch(verdict, -1); tr.score == nil && found != nil {
-		var counts []trace.Count
-		for _, m := range found[:min(maxCounts, len(found))] {
-			n, _ := strconv.ParseInt(m[2], 10, 64)
-			counts = append(counts, trace.Count{Label: m[1], N: n})
-		}
-		tr.score = func() []trace.Count { return counts }
+// repeats reports whether a line is a step that says the same as the previous step, and otherwise remembers it.
+func (g *guide) repeats(l line) bool {
+	if l.Step == "" {
+		return false
 	}
-	for _, c := range r.score() {
-		switch {
-		case c.Label != "lost":
-		case c.N == 0:
-			return "No acknowledged record was lost"
-		case c.N == 1:
-			return "1 acknowledged record was lost"
-		default:
-			return fmt.Sprintf("%d acknowledged records were lost", c.N)
+	previous := g.previous
+	g.previous = [2]string{l.Step, l.Why}
+	return previous == g.previous && l.Chapter == ""
+}
+
+// maxAnnouncementWords is the length up to which the heading of a chapter says no more than its first event.
+const maxAnnouncementWords = 6
+
+// withoutAnnouncements returns the lines of an example, in which a short heading such as "bob leaves" is no step if
+// the next step is that event. The chapter then begins with the event.
+func withoutAnnouncements(lines []line) []line {
+	lines = slices.Clone(lines)
+	var heading *line
+	for i := range lines {
+		l := &lines[i]
+		if l.Step == "" {
+			continue
+		}
+		if kind := event.Kind(l.Kind); heading != nil && (actions[kind] || kind == event.GroupMemberLeft) {
+			l.Chapter, heading.Chapter, heading.Step = heading.Chapter, "", ""
+		}
+		if heading = nil; l.Kind == "story.chapter" && len(strings.Fields(l.Say)) <= maxAnnouncementWords {
+			heading = l
 		}
 	}
-	return "The example has ended"
+	return lines
 }

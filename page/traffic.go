@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -116,6 +117,10 @@ func (r *run) note(e *trace.Entry, ms float64) {
 		r.noteSettled(p, e, ms)
 	case trace.Locked:
 		r.noteLocks(p, e, ms)
+	case trace.Revoked, trace.Assigned:
+		r.noteConsuming(p, e, ms)
+	case trace.Pointed:
+		r.tellPointed(p, e, ms)
 	case trace.Resumed:
 		r.noteResume(p, e, ms)
 	default:
@@ -133,7 +138,7 @@ func (r *run) noteGeneral(e *trace.Entry, ms float64) {
 	case trace.Linked:
 		if tr.killed[e.Client] {
 			delete(tr.killed, e.Client)
-			r.narrate(line{MS: ms, Set: nest(nil, "killed", e.Client)})
+			r.narrate(line{MS: ms, Set: with(nest(nil, "killed", e.Client), "silent", tree{event.ClientNode(e.Client): nil})})
 		}
 	case trace.Sent, trace.Acked, trace.GaveUp:
 		tr.touch(ms)

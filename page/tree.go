@@ -1,6 +1,7 @@
 package page
 
 import (
+	"maps"
 	"reflect"
 	"slices"
 )
@@ -88,4 +89,14 @@ func setAt(in, patch tree, path ...string) {
 		in = in[key].(tree)
 	}
 	in[path[len(path)-1]] = patch
+}
+
+// with returns a patch that also has the changes below a key, if there are any. It does not modify patch, which lines may share.
+func with(patch tree, key string, changes tree) tree {
+	if len(changes) == 0 {
+		return patch
+	}
+	both := tree{key: changes}
+	maps.Copy(both, patch)
+	return both
 }

@@ -146,7 +146,7 @@ func (s *servers) serveViewer(ctx context.Context, sh *shell.Shell, out io.Write
 
 // viewerExamples returns the examples, which the viewer offers to play in addition to the live cluster.
 func viewerExamples() (all []live.Story) {
-	for _, e := range examples.All {
+	for _, e := range examples.Drawn() {
 		all = append(all, live.Story{Story: page.Story{Name: e.Name, Shows: e.Shows}, Run: func(ctx context.Context, recorded brokersim.Option) error {
 			_, err := e.Run(ctx, io.Discard, recorded)
 			return err

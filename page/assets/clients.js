@@ -55,6 +55,7 @@ function drawProducers(view) {
     y += height + cardGap
     return card
   })
+  if (!all.length && !isLive()) return shape('g', {id: 'producers'}, transactions.drawn)
   return shape('g', {id: 'producers'}, label(0, 14, 'b n', 'Producers'), label(0, 31, 'm s', 'write to partition leaders'), cards,
     !all.length && [box(0, y, producerWidth, 56, 'rule'), label(producerWidth / 2, y + 33, 'c m', 'none yet')],
     rest.length > 0 && [box(0, y, producerWidth, 40, 'card'), label(12, y + 17, 'b', `and ${rest.length} more`),
@@ -90,12 +91,11 @@ let chosenGroup
 const readersOf = (group, part) => group?.sharers?.[part] ?? (group?.owners?.[part] ? [group.owners[part]] : [])
 
 /**
- * Returns how many records of a partition a member of a share group has locked. Locks end with the leader that gave them.
+ * Returns how many records of a partition a member of a share group has locked.
  * @param {State} state  @param {Group} group  @param {string} part  @param {string} name
  */
 function lockedBy(state, group, part, name) {
-  const locks = group.locks?.[part], p = state.parts[part]
-  return locks && p && locks.epoch === p.epoch && isUp(state.brokers[p.leader]) ? locks.by?.[name] ?? 0 : 0
+  return locksOf(state, group, part)?.by?.[name] ?? 0
 }
 
 /** Returns the group that is drawn: the chosen one, that of the newest step, or one that reads the partition in focus. @param {View} view */
@@ -119,7 +119,7 @@ const consumerLayouts = [
 
 /**
  * A consumer's card.
- * @typedef {{name: string, parts: string[], group: Group | undefined, records: RecordID[], unprocessed: boolean}} Member
+ * @typedef {{name: string, parts: string[], group: Group | undefined, records: RecordID[], unprocessed: boolean, alone: boolean}} Member
  */
 
 /** Returns the members of a group, and the consumers without a group. @param {View} view  @param {Group | undefined} group  @returns {Member[]} */
@@ -134,7 +134,7 @@ function membersOf({run, state, focus}, group) {
     const parts = owned.get(name) ?? (alone.includes(name) ? Object.keys(state.consumers[name].brokers) : [])
     const bad = name === blamed && unprocessed.length > 0
     return {
-      name, group: owned.has(name) ? group : undefined, unprocessed: bad, records: bad ? unprocessed : state.consumers[name]?.last ?? [],
+      name, alone: alone.includes(name), group: owned.has(name) ? group : undefined, unprocessed: bad, records: bad ? unprocessed : state.consumers[name]?.last ?? [],
       parts: parts.length <= 8 ? parts.sort(byName) : [...parts.filter(p => p === focus), ...parts.filter(p => p !== focus)],
     }
   })
@@ -149,15 +149,18 @@ function drawConsumer(view, {name, parts, group, records, unprocessed}, layout, 
   view.consumerY.set(name, y + height / 2)
   return shape('g', {class: 'consumer', 'data-name': name}, box(x, y, consumerWidth, height, dead ? 'card dead' : 'card'),
     fitted(x + 12, y + 22, 'b l', name, 174 - widthOf(note, ill ? 'b n' : 's')), label(right, y + 22, ill ? 'e b r n' : 'e m s', note),
+    !narrowWindow.matches && drawTimeout(view, `client-${name}`, x - 46, y + height / 2 - 14),
     rows.map((part, i) => {
       const middle = y + 31 + (i + .5) * layout.row, hot = part === focus, committed = group?.read?.[part]
       const shares = group?.kind === 'share', offsetName = shares ? 'start offset' : 'committed offset', countName = shares ? 'locks' : 'lag'
       const count = figure(shares ? lockedBy(state, group, part, name) : lagOf(state.parts[part], committed))
+      const from = showsOwners(view) ? undefined : group?.from?.[part], nameEnd = widthOf(part, 'b n') + 18
       view.consumerY.set(`${part}/${name}`, middle)
       return shape('g', {class: 'row link', 'data-part': part, onclick: () => focusOn(part)},
-        box(x + 4, middle - layout.row / 2 + 1, consumerWidth - 8, layout.row - 2, hot && !dead ? 'lit' : 'clear', 7),
+        box(x + 4, middle - layout.row / 2 + 1, consumerWidth - 8, layout.row - 2, (hot && !dead ? 'lit' : 'clear') + (from ? ' moved' : ''), 7),
         layout.row >= 40 ? [
           fitted(x + 12, middle - 3, hot ? 'b n' : 'n', part, 136),
+          from && nameEnd < 100 && layer('e3', undefined, fitted(x + nameEnd, middle - 3, 'tone s', `from ${from}`, 164 - nameEnd)),
           fitted(x + 12, middle + 13, 'm', !group ? `from broker ${c.brokers[part]}` : committed === undefined ? `no ${offsetName}` : `${offsetName} ${committed}`, 138),
           group && [label(right - 14, middle - 5, 'c s m', countName), fitted(right - 14, middle + 14, hot ? 'c b xl' : 'c xl m', count, 40)],
         ] : [
@@ -175,20 +178,23 @@ function drawConsumers(view) {
   const all = membersOf(view, group), owner = all.findIndex(m => m.parts.includes(view.focus))
   const shown = all.length <= maxMembers ? all : all.filter((_, i) => i === owner || i < maxMembers - (owner < maxMembers - 1 ? 1 : 2))
   const rest = [all.length > shown.length && `and ${plural(all.length - shown.length, 'more consumer')}`, ids.length > 1 && `Next of ${ids.length} groups →`].filter(Boolean)
-  const room = stageHeight - rest.length * 22 - cardGap * (shown.length - 1)
+  const firstAlone = group ? shown.findIndex(m => m.alone) : -1, headingHeight = 22
+  const room = stageHeight - rest.length * 22 - (firstAlone < 0 ? 0 : headingHeight) - cardGap * (shown.length - 1)
   /** @param {typeof consumerLayouts[number]} layout */
   const heights = layout => shown.map(m => 35 + Math.min(m.parts.length, layout.rows) * layout.row + (m.records.length ? layout.tray : 0))
   const layout = consumerLayouts.find(l => heights(l).reduce((a, b) => a + b, 0) <= room) ?? consumerLayouts[consumerLayouts.length - 1]
   const spare = Math.min(12, Math.max(0, room - heights(layout).reduce((a, b) => a + b, 0)) / shown.length)
   let y = stageTop
   const cards = heights(layout).map((height, i) => {
-    const card = drawConsumer(view, shown[i], layout, y, height + spare)
+    const heading = i === firstAlone && label(consumerX, (y += headingHeight) - 7, 'b n', 'Without a group')
+    const card = [heading, drawConsumer(view, shown[i], layout, y, height + spare)]
     y += height + spare + cardGap
     return card
   })
   const generation = group?.generation === undefined ? '' : `${group.kind ? 'epoch' : 'gen.'} ${group.generation}`, stable = group?.state === 'Stable' || group?.state === 'Empty'
   const status = [stable && group.state, generation].filter(Boolean).join(', '), right = consumerX + consumerWidth
   const nextGroup = () => { chosenGroup = ids[(ids.indexOf(id ?? '') + 1) % ids.length]; draw() }
+  if (!all.length && !group && !isLive()) return shape('g', {id: 'groups'})
   return shape('g', {id: 'groups'},
     fitted(consumerX, 14, 'b n', group ? `Group ${id}` : 'Consumers', consumerWidth - 6 - widthOf(status, 's')), label(right, 14, 'e m s', status),
     group?.state && !stable ? fitted(consumerX, 31, 'b r s', group.state, consumerWidth)

@@ -90,7 +90,11 @@ const plural = (n, noun) => `${n} ${noun}${n === 1 ? '' : 's'}`
 const figure = n => n === undefined || n < 0 ? '–' : n < 100_000 ? String(n) : n < 1e7 ? `${Math.floor(n / 1000)}k` : `${Math.floor(n / 1e6)}M`
 
 /** Formats the time since the cluster's start. @param {number} ms */
-const formatTime = ms => ms < 100_000 ? `${(ms / 1000).toFixed(3)} s` : `${(ms / 60_000).toFixed(1)} min`
+const formatTime = ms => ms < 100_000 ? `${(ms / 1000).toFixed(3)} s`
+  : `${Math.floor(ms / 60_000)}:${(Math.floor(ms % 60_000) / 1000).toFixed(3).padStart(6, '0')}`
+
+/** Formats a duration. @param {number} ms */
+const formatDuration = ms => ms < 1000 ? `${Math.max(1, Math.round(ms))} ms` : `${Number((ms / 1000).toFixed(1))} s`
 
 /** Compares names so that orders-2 comes before orders-10. */
 const byName = new Intl.Collator('en', {numeric: true}).compare

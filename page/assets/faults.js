@@ -78,3 +78,17 @@ function drawLinkFaults(view) {
   return shape('g', {id: 'faults'}, all.map(({route}) => stroke(pathOf(route), 'broken')),
     all.map(({route: [p, q, r, s], fault}) => faultSign((p[0] + 3 * q[0] + 3 * r[0] + s[0]) / 8, (p[1] + s[1]) / 2, fault.type ?? '', fault.what)))
 }
+
+/**
+ * Draws a session timeout that is running out, as a ring that fills. Its words are below the ring, or beside it if a name is given.
+ * @param {View} view  @param {string} node  @param {number} x  @param {number} y  @param {string} [name]
+ */
+function drawTimeout({state, ms}, node, x, y, name) {
+  const silence = state.silent?.[node]
+  if (!silence || asking) return undefined // the ring would answer the question
+  const silent = silence.over ? silence.limit : Math.min(silence.limit, Math.max(0, ms - silence.since)), r = name ? 8 : 15
+  const words = `${(silent / 1000).toFixed(1)} of ${formatDuration(silence.limit)}`
+  return shape('g', {class: 'timeout', 'data-node': node}, shape('circle', {cx: x, cy: y, r, class: 'ring'}),
+    shape('circle', {cx: x, cy: y, r, class: 'ring spent', pathLength: 1, transform: `rotate(-90 ${x} ${y})`, style: `stroke-dashoffset:${1 - silent / silence.limit}`}),
+    name ? fitted(x + 16, y + 4, 'b r', `${name}: no heartbeat for ${words}`, narrowWidth - x - 16) : [label(x, y + 31, 'c r s', 'no heartbeat'), label(x, y + 45, 'c b r s', words)])
+}

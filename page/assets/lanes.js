@@ -82,7 +82,8 @@ function drawLog(view, part, log, y, tall, broker, leads) {
   /** @type {Child[]} */
   const drawn = [!tall && first > log.start && label(cellX - 2, y + 4, 'e m', '…')]
   const callout = tall ? calloutFor(view, part, log, broker) : undefined
-  let labelEnd = 0
+  const notes = tall && leads ? drawNotes(view, part, log, first, y) : []
+  let labelEnd = notes.length ? Infinity : 0 // the notes take the place of the epochs
   for (let offset = first; offset < first + slots; offset++) {
     const x = offsetX(first, offset), gone = offset >= log.end && offset < end
     const epoch = offset < log.start || offset >= end ? undefined : epochAt(gone ? log.cut?.epochs ?? [] : log.epochs, offset)
@@ -104,8 +105,8 @@ function drawLog(view, part, log, y, tall, broker, leads) {
       }
     }
   }
-  if (tall && end > first + slots) drawn.push(label(brokerEnd - 10, y + 38, 'e m s', `${end - first - slots} more →`))
-  return [drawn, drawMarks(view, part, log, y, tall, leads), callout && drawCallout(view, callout, first, y)]
+  if (tall && end > first + slots && !(notes.length && narrowWindow.matches)) drawn.push(label(brokerEnd - 10, y + 38, 'e m s', `${end - first - slots} more →`))
+  return [drawn, notes, drawMarks(view, part, log, y, tall, leads), callout && drawCallout(view, callout, first, y)]
 }
 
 /** Draws an offset whose record compaction has removed. @param {number} offset  @param {number} x  @param {number} y  @param {boolean} tall */
@@ -161,7 +162,7 @@ function drawMarks(view, part, log, y, tall, leads) {
   const group = shownGroup(view), committed = leads && group !== undefined ? view.state.groups[group].read?.[part] : undefined
   if (!tall) {
     return [inView(log.hw) && stroke(`M${x} ${y - 14}v28`, 'hw thin'),
-      committed !== undefined && inView(committed) && layer('e3', undefined, stroke(`M${offsetX(first, committed) - 9} ${y - 17}h8v8z`, 'tone'))]
+      committed !== undefined && inView(committed) && layer('e3', undefined, stroke(`M${offsetX(first, committed) - 9} ${y - 17}h8v8z`, 'tone offset'))]
   }
   /** @param {number} offset  @param {string} text */
   const pointing = (offset, text) => (offset < first ? '← ' : '') + text + (offset > first + slots ? ' →' : '')
@@ -176,7 +177,9 @@ function drawMarks(view, part, log, y, tall, leads) {
     taken.push([from, from + width])
     return label(from, y - 29, look, text)
   }
-  const hw = [inView(log.hw) && stroke(`M${x} ${y - 40}v64`, 'hw'), place(x, 'b s', pointing(log.hw, `${leads ? 'high watermark' : 'HW'} ${log.hw}`), false)]
+  // The last stable offset has the left side, so the label of the high watermark must fit on the right.
+  const long = `high watermark ${log.hw}`, short = !leads || log.stable !== undefined && x + 12 + widthOf(long, 'b s') > brokerEnd
+  const hw = [inView(log.hw) && stroke(`M${x} ${y - 40}v64`, 'hw'), place(x, 'b s', pointing(log.hw, short ? `HW ${log.hw}` : long), false)]
   const stable = leads && log.stable !== undefined && [
     inView(log.stable) && stroke(`M${offsetX(first, log.stable)} ${y - 26}v50`, 'stable'),
     place(offsetX(first, log.stable), 'r s', pointing(log.stable, `last stable ${log.stable}`), true),
@@ -184,7 +187,7 @@ function drawMarks(view, part, log, y, tall, leads) {
   if (committed === undefined) return [hw, stable]
   const cx = offsetX(first, committed), marked = inView(committed) && taken.every(([a, b]) => cx - 2 <= a || cx - 15 >= b)
   if (marked) taken.push([cx - 15, cx - 2])
-  return [hw, stable, layer('e3', undefined, marked && stroke(`M${cx - 15} ${y - 38}h13v13z`, 'tone'),
+  return [hw, stable, layer('e3', undefined, marked && stroke(`M${cx - 15} ${y - 38}h13v13z`, 'tone offset'),
     place(cx, 'tone', pointing(committed, `${group?.slice(0, 20)} ${committed}`), true))]
 }
 
@@ -196,9 +199,12 @@ function conditionOf(state, broker) {
   return fault === 'isolated' ? fault : as === 'unfenced' ? fault || 'running' : as === 'shutting-down' ? 'stopping' : 'fenced'
 }
 
+/** Reports whether a broker with a condition does its work, if slowly. @param {string} condition */
+const works = condition => condition === 'running' || condition.startsWith('slow')
+
 /** @param {View} view  @param {Card} card */
 function drawBroker(view, card) {
-  const {broker, y, height} = card, up = isUp(view.state.brokers[broker]), condition = conditionOf(view.state, broker), well = condition === 'running'
+  const {broker, y, height} = card, up = isUp(view.state.brokers[broker]), condition = conditionOf(view.state, broker), well = works(condition)
   const wall = (/** @type {number} */ at) => stroke(`M${brokerX + 6} ${at + 3}` + 'l7-6 7 6'.repeat(50), 'wall')
   // The name must not be where messages reach the tall lane.
   const busy = card.lanes.find(lane => lane.tall)?.y
@@ -208,11 +214,11 @@ function drawBroker(view, card) {
     stroke(`M${brokerX + 82} ${y}h-72q-10 0-10 10v${height - 20}q0 10 10 10h72z`, well ? 'band' : 'band ill'),
     box(brokerX, y, brokerEnd - brokerX, height, !up ? 'edge dead' : broker === view.chosen ? 'edge selected' : 'edge'),
     shape('g', {onclick: () => chooseBroker(broker)},
-      fitted(brokerX + 41, nameY, 'b l c', `Broker ${broker}`, 78), fitted(brokerX + 41, nameY + 14, well ? 'm s c' : 'b r n c', condition, 78)),
+      fitted(brokerX + 41, nameY, 'b l c', `Broker ${broker}`, 78), fitted(brokerX + 41, nameY + 14, condition === 'running' ? 'm s c' : well ? 'b c' : 'b r n c', condition, 78)),
     card.lanes.map(lane => drawLane(view, lane, Number(broker))),
     card.others.length > 0 ? drawOthers(view, card) : !card.lanes.length && label(332, y + height / 2 + 4, 'm',
       view.state.parts[view.focus] ? `no replica of ${view.focus}` : 'no partitions yet'),
-    drawBrokerSign(view.state, card), condition === 'isolated' && [wall(y - 4), card !== view.cards.at(-1) && wall(y + height + 4)])
+    drawTimeout(view, `broker-${broker}`, brokerEnd + 46, y + height / 2 - 14), drawBrokerSign(view.state, card), condition === 'isolated' && [wall(y - 4), card !== view.cards.at(-1) && wall(y + height + 4)])
 }
 
 /** Draws the coordinator's nodes, and what it has decided for the partition in focus. @param {View} view */

@@ -1,10 +1,18 @@
 'use strict'
 
 // The stage is 1248 by 420 units. Producers are on the left, brokers in the middle, and consumers on the right.
-const stageTop = 42, stageHeight = 378, cardGap = 8
-const producerWidth = 164, brokerX = 240, brokerEnd = 952, consumerX = 1044, consumerWidth = 204
-const cellX = 428, cellWidth = 50, slots = 9
+// In a small window it is 374 units wide, and as high as it needs; see narrow.js.
+const stageTop = 42, stageHeight = 378, cardGap = 8, narrowWidth = 374
+const producerWidth = 164, brokerX = 240, consumerWidth = 204, cellWidth = 50
 const maxLanes = 9 // with more replicas, only the partition in focus has lanes
+let brokerEnd = 952, consumerX = 1044, cellX = 428, slots = 9
+
+const narrowWindow = matchMedia('(max-width:899px), (max-height:499px)') // page.css has the same query
+
+/** Sets the measures that depend on the window. */
+function fitStage() {
+  [brokerEnd, consumerX, cellX, slots] = narrowWindow.matches ? [narrowWidth, narrowWidth - consumerWidth, 12, 7] : [952, 1044, 428, 9]
+}
 
 /**
  * What one drawing of the stage shows, and where.
@@ -12,6 +20,7 @@ const maxLanes = 9 // with more replicas, only the partition in focus has lanes
  * @property {Run} run
  * @property {State} state
  * @property {Line | undefined} line  the line that is described
+ * @property {number} ms  the time that is shown
  * @property {string} focus  the partition that has tall lanes
  * @property {RecordID | undefined} picked  the record whose history is shown
  * @property {RecordID | undefined} anchor  a record that must be in view
@@ -86,7 +95,7 @@ const laneOf = (view, part, broker) => cardOf(view, broker)?.lanes.find(lane => 
 function firstInView(view, name) {
   const part = view.state.parts[name], logs = Object.values(part.logs ?? {})
   const end = Math.max(0, ...logs.map(log => log.cut?.to ?? log.end)), start = Math.min(end, ...logs.map(log => log.start))
-  let first = Math.min(end - slots + 1, (mainLog(part)?.end ?? end) - 5)
+  let first = Math.min(end - slots + 1, (mainLog(part)?.end ?? end) - slots + 4)
   if (view.anchor?.part === name && (view.anchor.offset < first + 1 || view.anchor.offset >= first + slots - 1)) {
     first = Math.min(view.anchor.offset - 3, end - slots + 1)
   }

@@ -72,9 +72,22 @@ let chosenBroker
 /** The commands that are on their way. They are sent one after another, so that they take effect in order. */
 let commands = Promise.resolve()
 
+/** What the toolbar needs of the cluster's present state, which a replay lags behind. */
+const present = /** @type {State} */ (copyOf({brokers: {}, faults: {}, parts: {}}))
+/** When the newest line has arrived. */
+let arrivedAt = performance.now()
+
+/** The partition whose min.insync.replicas the toolbar shows. */
+const toolbarPart = 'orders-0'
+
+/** @param {Tree} patch  of the cluster's state */
+function updatePresent({brokers = {}, faults = {}, controls = {}, parts = {}}) {
+  merge(present, {brokers, faults, ...Object.keys(controls).length ? {controls} : {}, parts: toolbarPart in parts ? {[toolbarPart]: parts[toolbarPart]} : {}}, [])
+}
+
 /** Sends a command. A shell command is displayed, so that the user learns what to type. @param {string} line */
 function command(line) {
-  const typed = /^(producer|consumer) /.test(line) ? '' : `› ${line}`
+  const typed = /^(producer|consumer|topic) /.test(line) ? '' : `› ${line}`
   fill($('typed'), typed)
   goLive()
   commands = commands.then(() => connection?.request('do', line)).then(() => {}, error => fill($('typed'), `› ${line}: ${error.message}`))
@@ -112,9 +125,13 @@ function newestMessages(from) {
  * @param {Record<string, string>} faults
  */
 function setUpToolbar(faults) {
-  const process = () => run.state.brokers[chosenBroker ?? '']
-  $('produce').onclick = () => command(`producer ${run.state.controls?.producing ? 'stop' : 'start'}`)
+  const process = () => present.brokers[chosenBroker ?? '']
+  $('produce').onclick = () => command(`producer ${present.controls?.producing ? 'stop' : 'start'}`)
   for (const acks of ['0', '1', 'all']) $(`acks-${acks}`).onclick = () => command(`producer acks ${acks}`)
+  $('min-isr').onclick = () => {
+    const part = present.parts[toolbarPart]
+    command(`topic min.insync.replicas ${(part?.need ?? 1) % (part?.on.length ?? 2) + 1}`)
+  }
   $('consume').onclick = () => command('consumer add')
   $('crash').onclick = () => command('consumer kill')
   /** The commands that a button sends in place of its fault while that fault is in force. @type {Record<string, () => string | false>} */
@@ -127,8 +144,8 @@ function setUpToolbar(faults) {
   $('save').onclick = save
   $('newest').onclick = goLive
   $('bootstrap').onclick = () => navigator.clipboard?.writeText(run.state.controls?.bootstrap ?? '').catch(() => {})
-  Object.assign(keys, {w: 'produce', j: 'consume', d: 'crash', k: 'kill', x: 'isolate', u: 'pause', o: 'power-off', h: 'heal', s: 'save', n: 'newest'})
-  keys.a = () => $(`acks-${{all: '1', 1: '0', 0: 'all'}[run.state.controls?.acks ?? 'all']}`).click()
+  Object.assign(keys, {w: 'produce', m: 'min-isr', j: 'consume', d: 'crash', k: 'kill', x: 'isolate', u: 'pause', o: 'power-off', h: 'heal', s: 'save', n: 'newest'})
+  keys.a = () => $(`acks-${{all: '1', 1: '0', 0: 'all'}[present.controls?.acks ?? 'all']}`).click()
   for (let i = 1; i <= 9; i++) keys[i] = () => chooseBroker(String(i))
 }
 
@@ -143,6 +160,7 @@ function updateToolbar(state) {
   $('clients').hidden = !controls
   update('produce', controls, controls?.producing ? 'Stop producer' : 'Start producer')
   for (const acks of ['0', '1', 'all']) $(`acks-${acks}`).setAttribute('aria-pressed', String(controls?.acks === acks))
+  update('min-isr', controls, `min ISR ${state.parts[toolbarPart]?.need ?? 1}`)
   update('crash', controls?.consumers)
   update('kill', chosen, !chosen || isUp(chosen) ? 'Kill' : 'Start')
   update('isolate', isUp(chosen) && conditionOf(state, chosenBroker ?? '') !== 'isolated')
@@ -162,17 +180,27 @@ function updateToolbar(state) {
 function connect(live, faults) {
   connection = live.server === 'worker' ? workerConnection() : serverConnection(live)
   setUpToolbar(faults)
+  updatePresent(recording.runs[recording.runs.length - 1].start)
+  for (const line of liveRun.lines) updatePresent(line.set ?? {})
   let due = false
-  connection.follow(line => {
-    liveRun.add(line)
+  const refresh = () => {
     if (due) return
     due = true
     setTimeout(requestAnimationFrame, 50, () => {
       due = false
       if (!isLive()) return
-      const before = newestMessages(run)
-      run.go(Infinity)
-      draw(newestMessages(run) !== before)
+      const [at, step, messages] = [run.at, held, newestMessages(run)]
+      advanceReplay()
+      const counting = run.at === run.lines.length - 1 && Object.keys(run.state.silent ?? {}).length > 0
+      if (run.at !== at || held !== step || counting) draw(held && held !== step || newestMessages(run) !== messages)
+      else updateToolbar(present)
+      if (held || counting) refresh()
     })
+  }
+  connection.follow(line => {
+    updatePresent(line.set ?? {})
+    liveRun.add(line)
+    arrivedAt = performance.now()
+    refresh()
   })
 }

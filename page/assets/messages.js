@@ -13,6 +13,17 @@ const pathOf = route => `M${route[0]}C${route.slice(1).join(' ')}`
 /** @param {Route} route  @returns {[number, number]} */
 const middleOf = route => [(route[0][0] + route[3][0]) / 2, (route[0][1] + route[3][1]) / 2]
 
+/** Returns a route without the first half of its first curve. @param {Route} route  @returns {Route} */
+function fromHalfway([p, q, r, ...rest]) {
+  /** @param {[number, number]} a  @param {[number, number]} b  @returns {[number, number]} */
+  const mid = (a, b) => [(a[0] + b[0]) / 2, (a[1] + b[1]) / 2]
+  const last = mid(r, rest[0]), inner = mid(mid(q, r), last)
+  return [mid(mid(mid(p, q), mid(q, r)), inner), inner, last, ...rest]
+}
+
+/** Reports whether a step shows an ack that its producer, which reports what it gets, does not have yet. @param {View} view  @param {string | undefined} client */
+const isAckUnderWay = ({line, state}, client) => line?.kind === 'message.ack' && Boolean(state.producers[client ?? '']?.waiting)
+
 /** Returns the height at which a broker has a partition. @param {View} view  @param {string} part  @param {number | undefined} broker */
 function replicaY(view, part, broker) {
   const card = cardOf(view, broker)
@@ -69,6 +80,7 @@ function routeOf(view, {kind, part, broker, from, client = ''}) {
   const response = kind === 'ack' || kind === 'error'
   const both = view.messages.some(m => (response ? ['produce', 'retry'] : ['ack', 'error']).includes(m.kind))
   const shift = both ? response ? 12 : -12 : 0, route = producerRoute(view, client, part, broker, shift)
+  if (route && isAckUnderWay(view, client)) return [fromHalfway(route).toReversed(), [brokerX + 40, y]]
   return route && [response ? route.toReversed() : route, tall ? [256, y + shift] : middleOf(route)]
 }
 
@@ -92,7 +104,7 @@ function drawMessages(view) {
     const found = m.kind in messageLooks && routeOf(view, m)
     if (!found) return []
     const [route, at] = found, [word, colour] = messageLooks[m.kind], [x, y] = route[route.length - 1], back = route[route.length - 2][0] < x ? -10 : 10
-    const detail = m.kind === 'commit' || m.kind === 'offset' ? ` ${m.first}` : m.count > 1 ? ` ×${m.count}` : ''
+    const detail = m.kind === 'commit' || m.kind === 'offset' ? ` ${m.first}` : isAckUnderWay(view, m.client) ? ' sent' : m.count > 1 ? ` ×${m.count}` : ''
     const text = at[0] > brokerEnd && widthOf(word + detail, 'b') > 84 ? word : word + detail
     while (labels.some(([a, b]) => Math.abs(a - at[0]) < 90 && Math.abs(b - at[1]) < 23)) at[1] += 6
     labels.push(at)

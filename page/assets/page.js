@@ -13,7 +13,7 @@ let shown = recording, runs = ownRuns, run = liveRun
 let shownName
 /** @type {string | undefined} */
 let shownPage
-let follows = false, predicting = false, asking = false, playing = 0, speed = 1
+let follows = false, playing = 0, speed = 1
 /** The reply to the user's answer, or to a search. @type {string | undefined} */
 let reply
 /** The record that the user has clicked. @type {RecordID | undefined} */
@@ -44,23 +44,39 @@ function partInFocus(line) {
 
 /** @returns {View} */
 function currentView() {
-  const here = run.lines[run.at], line = isLive() ? run.lastStep() : here?.say ? here : undefined
+  const here = run.lines[run.at], line = isLive() ? liveLine() : here?.say ? here : undefined
   const focus = focused = partInFocus(line), recent = isLive() && here && line && here.ms - line.ms > 3000 ? undefined : line
-  const anchor = pinned ?? (asking ? undefined : recent?.record)
+  const anchor = pinned ?? (asking ? undefined : recent?.record) ?? oldestUnfinished(run.state, focus)
+  const current = isLive() && run.at === run.lines.length - 1, ms = (here?.ms ?? 0) + (current ? performance.now() - arrivedAt : 0)
   if (!run.state.brokers[chosenBroker ?? '']) chosenBroker = Object.keys(run.state.brokers)[0]
   return {
-    run, state: run.state, line, focus, anchor, picked: anchor ?? newestRecord(focus), chosen: isLive() ? chosenBroker : undefined,
-    messages: (isLive() ? newestMessages(run) : line)?.messages ?? [], producerY: new Map(), consumerY: new Map(), ...placeBrokers(run, focus),
+    run, state: run.state, line, ms, focus, anchor, picked: anchor ?? newestRecord(focus), chosen: isLive() ? chosenBroker : undefined,
+    messages: (current ? newestMessages(run) : line)?.messages ?? [], producerY: new Map(), consumerY: new Map(), ...placeBrokers(run, focus),
   }
+}
+
+/** Draws the cluster and its clients. @param {View} view  @param {boolean} moving */
+function drawStage(view, moving) {
+  const frame = /** @type {Element} */ ($('stage').parentElement)
+  $('stage').setAttribute('class', moving ? 'go' : '')
+  if (narrowWindow.matches) return frame.setAttribute('viewBox', `0 0 ${narrowWidth} ${drawNarrowStage(view)}`)
+  frame.setAttribute('viewBox', '0 0 1248 420')
+  if (showsOwners(view)) {
+    return fill($('stage'), drawQuorum(view), label(0, 22, 'b l', 'Who owns which partition'), drawOwners(view, stageTop, brokerEnd, stageHeight + 6).drawn, drawConsumers(view))
+  }
+  const clients = [drawProducers(view), drawConsumers(view)]
+  fill($('stage'), drawQuorum(view), shape('g', {id: 'brokers'}, view.cards.map(card => drawBroker(view, card))), clients, drawWires(view),
+    drawLinkFaults(view), drawMessages(view))
 }
 
 /** Draws everything. @param {boolean} moving  lets the messages travel */
 function draw(moving = false) {
   if (pressing) return
-  const held = document.activeElement?.id, view = currentView(), clients = [drawProducers(view), drawConsumers(view)]
-  $('stage').setAttribute('class', moving ? 'go' : '')
-  fill($('stage'), drawQuorum(view), shape('g', {id: 'brokers'}, view.cards.map(card => drawBroker(view, card))), clients, drawWires(view),
-    drawLinkFaults(view), drawMessages(view))
+  fitStage()
+  const active = document.activeElement?.id, view = currentView()
+  drawTable(pinned ? undefined : view.line?.table)
+  drawStage(view, moving)
+  drawLegend()
   drawScore(view)
   drawRecord(view)
   drawEvents(run)
@@ -71,26 +87,22 @@ function draw(moving = false) {
   $('newest').hidden = run !== liveRun || !connection
   $('save').hidden = $('status').hidden = !connection
   document.body.classList.toggle('live', isLive())
-  if (isLive()) updateToolbar(run.state)
+  drawPredictButton()
+  fill($('next'), asking ? 'Reveal →' : 'Next →')
+  if (isLive()) updateToolbar(present)
   else drawChapters(run, predicting)
   drawWords(view)
-  $('back').toggleAttribute('disabled', run.previous === run.at)
+  $('back').toggleAttribute('disabled', run.previous === run.at && !asking)
   $('next').toggleAttribute('disabled', run.next === run.at && !runs[runs.indexOf(run) + 1] && $('newest').hidden)
-  $('predict').setAttribute('aria-pressed', String(predicting))
   fill($('play'), playing ? 'Pause' : 'Play')
-  if (held && document.activeElement?.id !== held) document.getElementById(held)?.focus()
+  if (active && document.activeElement?.id !== active) document.getElementById(active)?.focus()
 }
 
 /** Shows the headline and its explanation, or the question about the next step. @param {View} view */
 function drawWords({line, state}) {
-  const question = asking ? run.lines[run.next].ask : undefined
-  if (question) {
-    setFitted($('say'), 4, question.text)
-    setFitted($('why'), 2, question.answers.map((answer, i) => element('button', {id: `answer-${i}`, onclick: () => {
-      go(run.next, true, i === question.right ? 'Correct. ' : `No, the answer is “${question.answers[question.right]}”. `)
-    }}, answer)), question.hint)
-    return
-  }
+  const question = openQuestion(), behind = isLive() && held && waitingSteps().length > 0
+  $('say').dataset.tag = question ? '' : behind ? 'Slow replay' : line?.kind === 'summary' ? 'Summary' : line?.kind === 'story.chapter' ? 'Next' : ''
+  if (question) return drawQuestion(question)
   const ended = run.lines.length > 0 && !isLive(), invites = isLive() && line?.kind === 'cluster.ready' && state.controls
   const invitation = 'Start the producer' + (state.controls?.bootstrap ? ', or connect your own client to the bootstrap address.' : ', add a consumer, and then kill a broker.')
   setFitted($('say'), 4, line ? line.step ?? sentence(line.say ?? '') : ended ? connection && run === liveRun ? 'The cluster runs on: press N to follow it' : 'The recording ends here' : 'The cluster is starting')
@@ -103,7 +115,8 @@ function go(index, moving = false, words) {
   pinned = pinnedPart = undefined
   reply = words
   run.go(index)
-  if (!connection && run.lines.length) history.replaceState(null, '', `#run=${runs.indexOf(run) + 1}&line=${run.lines[run.at].n}`)
+  const place = run.lines.length > 0 && (shownName || !connection) && `run=${runs.indexOf(run) + 1}&line=${run.lines[run.at].n}`
+  history.replaceState(null, '', place ? `#${shownName ? `example=${shownName}&` : ''}${place}` : location.pathname + location.search)
   draw(moving)
 }
 
@@ -114,13 +127,18 @@ function goLive() {
   follows = true
   asking = false
   reply = pinned = undefined
-  run.go(Infinity)
+  skipReplay()
   draw()
 }
 
-/** Moves one step forward. In predict mode it first asks the step's question, if there is one. */
+/** Moves one step forward. In predict mode it first asks the step's question, if there is one, and then reveals the answer. */
 function forward() {
-  if (isLive() || asking) return
+  const question = openQuestion()
+  if (question) return answer(question)
+  if (isLive()) {
+    if (held) held.until = 0
+    return undefined
+  }
   if (run.next === run.at) {
     const following = runs[runs.indexOf(run) + 1]
     if (following) return showRun(following)
@@ -203,8 +221,8 @@ function showRun(next, n) {
   if (connection) goLive()
 }
 
-/** Shows what the user has chosen in the menu. @param {string} choice */
-async function choose(choice) {
+/** Shows what the user has chosen in the menu. @param {string} choice  @param {URLSearchParams} [address]  names a run and a line of an example */
+async function choose(choice, address) {
   stopPlaying()
   if (choice.startsWith('run-')) return showRun(runs[Number(choice.slice(4))])
   if (choice === 'live') {
@@ -219,14 +237,14 @@ async function choose(choice) {
     shown = JSON.parse(html.slice(from, html.indexOf('</', from)))
     ;[runs, shownName, shownPage] = [shown.runs.map(recorded => new Run(recorded)), name, html]
     fill($('typed'))
-    showRun(runs[shown.run], shown.at)
+    showAddressed(address)
   } catch (error) {
     fill($('typed'), /** @type {Error} */ (error).message)
   }
 }
 
 const prefersDark = matchMedia('(prefers-color-scheme:dark)')
-prefersDark.onchange = () => draw()
+prefersDark.onchange = narrowWindow.onchange = () => draw()
 
 function isDark() {
   const {colorScheme} = document.documentElement.style
@@ -275,7 +293,7 @@ for (const type of ['pointerup', 'pointercancel']) {
   })
 }
 
-$('back').onclick = () => go(run.previous)
+$('back').onclick = () => go(asking ? run.at : run.previous)
 $('next').onclick = forward
 $('play').onclick = play
 $('speed').onclick = changeSpeed
@@ -289,15 +307,22 @@ $('find').onkeydown = ({key}) => {
   if (key === 'Enter' && text) findRecord(text)
 }
 
-/** Opens the run and the line that the address names, or else those that the recording suggests. */
-function openAddress() {
-  const address = new URLSearchParams(location.hash.slice(1)), named = runs[Number(address.get('run')) - 1]
-  if (connection) showRun(liveRun)
-  else if (named) showRun(named, Number(address.get('line')))
-  else showRun(runs[recording.run], recording.at)
+/** Shows the run and the line that an address names, or else those that the recording suggests. @param {URLSearchParams} [address] */
+function showAddressed(address) {
+  const named = runs[Number(address?.get('run')) - 1]
+  if (named) showRun(named, Number(address?.get('line')))
+  else showRun(runs[shown.run], shown.at)
 }
 
-drawLegend()
+/** Opens what the page's address names. In the live viewer that is an example, or else the cluster. */
+async function openAddress() {
+  const address = new URLSearchParams(location.hash.slice(1)), example = recording.live?.stories?.find(({name}) => name === address.get('example'))
+  if (!connection) return showAddressed(address)
+  await choose('live')
+  if (example) await choose(/** @type {HTMLSelectElement} */ ($('scene')).value = `story/${example.name}`, address)
+  return undefined
+}
+
 if (recording.live) connect(recording.live, recording.faults ?? {})
-else addEventListener('hashchange', openAddress)
+addEventListener('hashchange', openAddress)
 openAddress()

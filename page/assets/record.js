@@ -59,12 +59,15 @@ const recordField = (title, text, size) =>
   [title, element('code', {title: text}, size < 0 ? 'null' : text ?? `(${plural(size, 'byte')})`)]
 
 /** @param {View} view */
-function drawRecord({run, picked: id}) {
+function drawRecord(view) {
+  const {run, picked: id} = view
+  $('record').hidden = !id && !Object.keys(run.state.producers).length && !run.state.lost?.length
   const batch = id && run.batchOf(id), data = id && run.dataOf(id), past = new Set(id && run.historyOf(id).map(h => h[1]))
   const lost = Boolean(id && run.isLost(id)) && !batch?.marker && !batch?.aborted
+  const asKnown = (/** @type {string} */ words) => words === 'Acknowledged' && isAckUnderWay(view, batch?.client) ? 'Ack sent' : words
   fill($('record-name'), !id ? 'Record' : batch?.marker ? `${batch.marker === 'commit' ? 'Commit' : 'Abort'} marker` : `Record ${data?.key ?? id.offset}`)
   fill($('record-place'), id && `${id.part}, offset ${id.offset}, epoch ${id.epoch}`)
-  fill($('record-fate'), batch ? fateOf(batch, past) : lost && 'Lost')
+  fill($('record-fate'), batch ? asKnown(fateOf(batch, past)) : lost && 'Lost')
   $('record-fate').className = lost ? 'bad' : ''
   if (!id || !batch) {
     fill($('record-data'), id ? 'The history of this record was not recorded.' : 'Click a record to see its history.')
@@ -81,7 +84,7 @@ function drawRecord({run, picked: id}) {
   fill($('record-history'), happenings.map(([ms, what, , , n, client]) => {
     const [title, detail] = historyWords[what](n, client, batch)
     return element('li', {class: (badHappenings.includes(what) || what === 'committed' && past.has('unprocessed')) && 'bad'},
-      element('time', {}, formatTime(ms)), element('b', {title}, title), element('span', {title: detail}, detail))
+      element('time', {}, formatTime(ms)), element('b', {title}, asKnown(title)), element('span', {title: detail}, detail))
   }), ahead.map(title => element('li', {class: 'todo'}, element('time', {}, 'not yet'), element('span', {}, title))))
 }
 
@@ -108,10 +111,11 @@ function searchRecords(run, text, focus) {
 
 /** @param {View} view */
 function drawScore({state, line, picked}) {
-  const lost = state.lost ?? []
-  fill($('score'), (state.score ?? []).map(({label: title, n}) => {
+  const lost = state.lost ?? [], idle = !isLive() && !Object.keys(state.producers).length && state.score?.every(({n}) => !n)
+  fill($('score'), (idle ? [] : state.score ?? []).map(({label: title, n}) => {
     const children = [element('b', {}, figure(n)), title]
-    if (title !== 'lost' || n <= 0) return element('div', {class: title === 'lost' && line?.kind === 'story.verdict' && 'good', 'data-count': title}, children)
+    const look = title === 'duplicated' && n > 0 ? 'bad' : title === 'lost' && line?.kind === 'story.verdict' && 'good'
+    if (title !== 'lost' || n <= 0) return element('div', {class: look, 'data-count': title}, children)
     const next = lost[(lost.findIndex(id => sameRecord(picked, id)) + 1) % lost.length]
     return element(next ? 'button' : 'div', {id: 'lost', class: 'bad', 'data-count': title, onclick: next && (() => pick(next))}, children)
   }))

@@ -29,6 +29,8 @@
  * @property {Record<string, Producer>} producers  by name
  * @property {Record<string, Consumer>} consumers  by name
  * @property {Record<string, boolean>} killed  clients, by name
+ * @property {Record<string, {since: number, limit: number, over?: boolean}>} [silent]  by node: a session timeout that is running out, in ms
+ * @property {Record<string, Record<string, string>>} [marks]  by partition and offset: a word for a record, such as "duplicate"
  * @property {{label: string, n: number}[]} [score]
  * @property {RecordID[]} [lost]  the first lost records
  * @property {{bootstrap: string, producing: boolean, acks: string, consumers: number}} [controls]
@@ -69,9 +71,14 @@
  * @property {number} [broker]  the group coordinator; -1: none
  * @property {string[]} [names]  of the members
  * @property {Record<string, string>} [owners]  by partition
+ * @property {Record<string, string>} [from]  the previous owners of the partitions that the last rebalance has moved
+ * @property {Record<string, boolean>} [stopped]  the partitions that a member of an example has stopped consuming
  * @property {Record<string, string[]>} [sharers]  in a share group, the members that read each partition
  * @property {Record<string, number>} [read]  committed offsets, or a share group's start offsets, by partition
- * @property {Record<string, {epoch: number, by: Record<string, number>}>} [locks]  by partition: how many records each member holds
+ * @property {Record<string, {epoch: number, by: Record<string, number>, records: Delivery[]}>} [locks]  by partition: how many records
+ *   each member holds, and the first records in flight
+ *
+ * @typedef {[first: number, last: number, state: string, deliveries: number, member: string]} Delivery
  */
 
 /**
@@ -104,6 +111,8 @@
  * @property {number} [cause]  the n of another line
  * @property {string} [say]
  * @property {string} [why]
+ * @property {string} [kafka]  how Kafka differs
+ * @property {{head: string[], rows: string[][], runs: number[]}} [table]  compares runs, and is drawn in place of the stage
  * @property {string} [step]  the headline, if the arrow keys stop here
  * @property {string} [chapter]  the title of the chapter that begins here
  * @property {Question} [ask]
@@ -276,7 +285,7 @@ class Run {
   get previous() { return this.steps[countUpTo(this.steps, this.at - 1) - 1] ?? this.at }
 
   /** Whether the last step is the result of an example or a test. */
-  get concluded() { return ['story.verdict', 'rule.broken'].includes(this.lines[this.steps.at(-1) ?? -1]?.kind ?? '') }
+  get concluded() { return ['story.verdict', 'story.comparison', 'rule.broken'].includes(this.lines[this.steps.at(-1) ?? -1]?.kind ?? '') }
 
   /** Returns the index of the line with a number, or -1. @param {number | undefined} n */
   indexOf(n) { return n && this.lines[n - this.lines[0]?.n] ? n - this.lines[0].n : -1 }

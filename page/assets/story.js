@@ -20,7 +20,7 @@ function setFitted(e, sizes, ...children) {
   e.title = e.scrollHeight > e.clientHeight + 2 || e.scrollWidth > e.clientWidth ? e.textContent ?? '' : ''
 }
 
-/** Shows the line above the headline: a failure, the faults in force, or the topic in focus. @param {View} view  @param {Recording} shown */
+/** Shows the line above the headline: a failure, the faults in force, and how Kafka differs or the topic in focus. @param {View} view  @param {Recording} shown */
 function drawAbout({run, state, focus, line, messages}, shown) {
   const part = state.parts[focus], faults = Object.values(state.faults).filter(fault => !fault.isolates)
   const partitions = part ? run.partitions.filter(name => state.parts[name].topic === part.topic).length : 0
@@ -28,7 +28,9 @@ function drawAbout({run, state, focus, line, messages}, shown) {
     (part.need && !faults.length ? `, min.insync.replicas=${part.need}` : '')
   const sampled = isLive() ? newestMessages(run)?.of : line?.of
   const items = [
-    run.failure ? element('span', {}, element('b', {}, 'FAIL '), shown.title) : topic, run.failure?.schedule, shown.data && element('b', {}, 'contains record data'),
+    run.failure ? element('span', {}, element('b', {}, 'FAIL '), shown.title)
+      : line?.kafka && !asking ? element('span', {id: 'kafka'}, element('i', {}, 'Kafka differs'), line.kafka) : !line?.table && topic,
+    run.failure?.schedule, shown.data && element('b', {}, 'contains record data'),
     sampled && sampled > messages.length && `${messages.length} of ${sampled} messages shown`,
     ...faults.length > 2 ? [element('b', {title: faults.map(fault => fault.what).join('\n')}, `${faults.length} faults are in force`)]
       : faults.map(fault => element('b', {}, `Fault: ${fault.what}`)),
@@ -58,6 +60,11 @@ function drawChapters(run, hideFuture) {
         'aria-label': hideFuture && index > run.at ? 'A later step' : run.lines[index].step,
       }))))
   }), more(first + most, '›'))
+  // A title that does not fit gives way to the chapter's number, the most distant first.
+  const titles = [...$('chapters').querySelectorAll('span')], distance = (/** @type {HTMLElement} */ e) => Math.abs(first + titles.indexOf(e) - now)
+  for (const title of titles.filter(distance).sort((a, b) => distance(b) - distance(a))) {
+    if (titles.some(e => e.scrollWidth > e.clientWidth)) fill(title, first + titles.indexOf(title) + 1)
+  }
 }
 
 /** Lists the newest events up to now, each below its first cause. @param {Run} run */
@@ -99,11 +106,32 @@ function showRawLog(run) {
 /** @param {string} id */
 const showDialog = id => /** @type {HTMLDialogElement} */ ($(id)).showModal()
 
+/** Explains the symbols and abbreviations that are on the stage. */
 function drawLegend() {
-  const cells = [['', 'committed, by epoch'], ['open', 'uncommitted'], ['cut', 'truncated'], ['aborted', 'aborted'], ['marker', 'commit or abort marker'], ['lost', 'lost']]
-  fill($('legend'), cells.map(([look, text]) => element('span', {}, shape('svg', {viewBox: '0 0 46 32'}, layer(`cell e0 ${look}`, undefined,
-    cellShape(look, 32), !look && layer('e1', undefined, box(24, 0, 22, 32, 'box', 5)), look === 'cut' && stroke('M2 2l42 28M44 2L2 30', 'wall'),
-    look === 'lost' && lostBadge(23, 16))), text)),
-  element('span', {}, shape('svg', {viewBox: '0 0 23 16', class: 'e3'}, stroke('M10 2h12v12z', 'tone')), 'committed offset'),
-  [['HW', 'high watermark'], ['LEO', 'log end offset'], ['ISR', 'in-sync replicas']].map(([short, text]) => element('span', {}, element('b', {}, short), text)))
+  const stage = $('stage'), words = stage.textContent ?? ''
+  /** @param {string} look */
+  const cell = look => layer(`cell e0 ${look}`, undefined, cellShape(look, 32), !look && layer('e1', undefined, box(24, 0, 22, 32, 'box', 5)),
+    look === 'cut' && stroke('M2 2l42 28M44 2L2 30', 'wall'), look === 'lost' && lostBadge(23, 16))
+  /** @type {[selector: string, symbol: () => Child, meaning: string][]} */
+  const symbols = [
+    ['.lane .cell:not(.open, .cut, .aborted, .marker, .lost)', () => cell(''), 'committed, by epoch'], ['.cell.open', () => cell('open'), 'uncommitted'],
+    ['.cell.cut', () => cell('cut'), 'truncated'], ['.cell.aborted', () => cell('aborted'), 'aborted'],
+    ['.cell.marker', () => cell('marker'), 'commit or abort marker'], ['.cell.lost', () => cell('lost'), 'lost'],
+    ['.offset', () => layer('e3', undefined, stroke('M20 4h24v24z', 'tone')), Object.values(run.state.groups).some(g => g.kind === 'share') ? 'start offset' : 'committed offset'],
+    ['.lock', () => shape('g', {transform: 'scale(1.7)'}, padlock(14, 9.5)), 'locked; #2 is the second delivery'],
+    ['.owned:not(.still)', () => layer('owned e3', undefined, box(0, 0, 46, 32, 'box', 5)), 'a partition that is consumed'],
+    ['.still', () => layer('owned still', undefined, box(0, 0, 46, 32, 'box', 5)), 'no member consumes it'],
+  ]
+  fill($('legend'), symbols.map(([selector, symbol, text]) => stage.querySelector(selector) && element('span', {}, shape('svg', {viewBox: '0 0 46 32'}, symbol()), text)),
+    [['HW', 'high watermark'], ['LEO', 'log end offset'], ['ISR', 'in-sync replicas'], ['ELR', 'eligible leader replicas']]
+      .map(([short, text]) => words.includes(short) && element('span', {}, element('b', {}, short), text)))
+}
+
+/** Shows a comparison of runs in place of the stage, or else the stage. @param {Line['table']} table */
+function drawTable(table) {
+  document.body.classList.toggle('comparing', Boolean(table))
+  const differs = (/** @type {number} */ column) => table?.rows.some(row => row[column] !== table.rows[0][column])
+  fill($('table'), table && [element('tr', {}, table.head.map(text => element('th', {}, text))), table.rows.map((row, i) => element('tr', {},
+    row.map((text, column) => element('td', {'data-label': table.head[column], class: differs(column) && 'differs'},
+      column ? text : element('button', {onclick: () => showRun(runs[table.runs[i]])}, text)))))])
 }

@@ -88,6 +88,7 @@ func open(t testing.TB, address string, s screen) *tab {
 		}
 	}))
 	p.do(chromedp.EmulateViewport(s.width, s.height), chromedp.Navigate(address))
+	evaluate[bool](p, "typeof advanceReplay === 'function' && Boolean(connection) && Boolean(speed = 50)") // so that a test need not wait for a replay
 	return p
 }
 

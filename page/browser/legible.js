@@ -28,6 +28,7 @@ function illegible(least) {
     while (e.parentElement && channels(getComputedStyle(e).backgroundColor)[3] === 0) e = e.parentElement
     return getComputedStyle(e).backgroundColor
   }
+  const pageHeight = narrowWindow.matches ? document.documentElement.scrollHeight : innerHeight // only a small window scrolls
   /** @type {string[]} */
   const wrong = []
   /** @type {{text: string, area: DOMRect}[]} */
@@ -41,8 +42,8 @@ function illegible(least) {
     const [a, b] = [luminance(matrix ? style.fill : style.color), luminance(ground(e, area))]
     const contrast = (Math.max(a, b) + .05) / (Math.min(a, b) + .05)
     if (contrast < 4.5 && !e.matches(':disabled')) wrong.push(`${text}: contrast ${contrast.toFixed(1)}`)
-    const frame = e.parentElement?.closest('#say, #why, footer > div, header')?.getBoundingClientRect()
-    if (area.bottom > innerHeight + 1 || area.right > (frame?.right ?? innerWidth) + 1 || frame && area.bottom > frame.bottom + size / 3) {
+    const frame = e.parentElement?.closest(`#say, #why, footer > div, ${narrowWindow.matches ? '#chapters, #tour, ' : ''}header`)?.getBoundingClientRect()
+    if (area.bottom > pageHeight + 1 || area.right > (frame?.right ?? innerWidth) + 1 || frame && area.bottom > frame.bottom + size / 3) {
       wrong.push(`${text}: cut off`)
     }
     if (!matrix || e.closest('.cut')) continue // the box of a rotated text is too large

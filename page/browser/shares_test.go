@@ -28,6 +28,7 @@ func TestMembersOfAShareGroupShowTheirLocks(t *testing.T) {
 
 	p.waitFor(".consumer[data-name=bob]", "jobs-0 .*locks 0")
 	p.waitFor(".consumer[data-name=ann]", "jobs-0 start offset 0 locks 1")
+	p.waitFor("#brokers", "ann #1")
 	p.requireLegible(screens[1], "locked")
 
 	job.Ack(kgo.AckAccept)

@@ -101,8 +101,11 @@ func TestTask2_ExplainAFailover(t *testing.T) {
 		p.press("c", "c", "c", "c", "c")
 		require.Equal(t, "Broker "+dead+" is killed", p.text("#say"), "the causes lead back to the fault")
 		p.press(kb.End)
+		require.Regexp(t, `^run acknowledged read lost duplicated result acks=0 .* acks=1 .* acks=all 300 300 0 0 No acknowledged record was lost$`, p.text("#table"))
+		p.requireLegible(s, "compared")
+		p.press(kb.ArrowLeft)
 		require.Equal(t, "300 acknowledged 300 read 0 lost 0 duplicated", p.text("#score"))
-		require.Contains(t, p.text("#why"), "verdict: acked=300 read=300 lost=0 duplicates=0")
+		require.Contains(t, p.text("#why"), "300 of 300 acknowledged orders were read back")
 	})
 }
 
@@ -261,7 +264,12 @@ func TestTask5_BreakItLive(t *testing.T) {
 		p.waitFor("#why", "Start the producer")
 		require.Regexp(t, `^Bootstrap 127\.0\.0\.1:\d+$`, p.text("#bootstrap"))
 		p.requireLegible(s, "start")
+		require.True(t, evaluate[bool](p, "$('heal').getBoundingClientRect().right < $('save').getBoundingClientRect().left"))
 		old := p.leaderInFocus()
+		p.press("m")
+		p.waitFor("#min-isr", "min ISR 2")
+		p.press("m")
+		p.waitFor("#about", "min.insync.replicas=1")
 		p.press("a", "w")
 		p.waitFor("#producers", `acks=1 .* [1-9]\d* acknowledged`)
 		p.press(old, "x")
@@ -273,7 +281,8 @@ func TestTask5_BreakItLive(t *testing.T) {
 		p.requireLegible(s, "isolated")
 		p.press("h")
 		p.waitFor("#score", `[1-9]\d* lost`)
-		p.waitFor("#say", "joins the ISR")
+		p.waitFor("#events", "ISR grows")
+		p.waitFor("#words", `acknowledged records? (is|are) lost .* Every replica is in sync`)
 		p.requireLegible(s, "healed")
 
 		saved := file(t, p.download(func() { p.press("s") }), s)
@@ -290,14 +299,19 @@ func TestTask6_PredictARebalance(t *testing.T) {
 		p.waitFor("#status", "live")
 		p.press("p")
 		p.choose("consumer-group")
-		p.waitFor("#chapters", "Chapter 2") // the titles would give the answers away
+		p.waitFor("#chapters", `Start (Chapter )?2`) // the titles would give the answers away
 		require.Equal(t, "true", evaluate[string](p, "document.getElementById('predict').ariaPressed"))
 		p.stepTo("Who reads its partitions")
 		require.Contains(t, p.text("#groups"), "bob")
 		require.NotContains(t, p.text("#events"), "bob leaves", "the future is hidden")
 		p.requireLegible(s, "asked")
-		p.press(kb.Enter) // the first answer has the focus
+		if evaluate[int](p, "openQuestion().right") == 0 {
+			p.press(kb.Tab)
+		}
+		p.press(kb.Enter) // an answer has the focus
 		require.Regexp(t, `^No, the answer is “The other members, from its committed offsets”\. The member announced`, p.text("#why"))
+
+		require.Regexp(t, `^Predict 0/\d$`, p.text("#predict"))
 
 		p.press("p")
 		generation := p.stepTo(`^Generation (\d+) of group tills is assigned`)[1]
@@ -313,6 +327,8 @@ func TestTask6_PredictARebalance(t *testing.T) {
 		}
 		p.stepTo("^Generation " + generation + ", new")
 		require.Contains(t, p.text("#words"), strings.Join(owners, ", "), "the example's own narration names the same owners")
+
+		open(t, evaluate[string](p, "location.href"), s).waitFor("#say", "^Generation "+generation+", new")
 
 		p.choose("Live cluster")
 		p.waitFor("#toolbar", "Start producer")

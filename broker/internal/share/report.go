@@ -117,6 +117,9 @@ func (p *partition) observeConfirmed(acks []sharepartition.Ack) {
 	}
 }
 
+// maxTracedRanges is how many ranges of records in flight the viewer gets.
+const maxTracedRanges = 32
+
 // traceLocksLocked reports to the viewer's recorder, if there is one, how many records each member holds.
 func (p *partition) traceLocksLocked() {
 	s := p.server
@@ -126,6 +129,12 @@ func (p *partition) traceLocksLocked() {
 	e := trace.Entry{Kind: trace.Locked, Broker: s.cfg.ID, Topic: p.replica.Topic(), Partition: p.key.Partition, Group: p.key.Group, Epoch: p.leaderEpoch}
 	if p.records != nil {
 		e.Locks, e.Next = p.records.Held(), p.storedStart.Load()
+		for r, member := range p.records.InFlight {
+			e.InFlight = append(e.InFlight, trace.Delivery{First: r.First, Last: r.Last, State: r.State.String(), Count: r.Deliveries, Member: member})
+			if len(e.InFlight) == maxTracedRanges {
+				break
+			}
+		}
 	}
 	s.cfg.Observer.Trace.Add(e)
 }

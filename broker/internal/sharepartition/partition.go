@@ -104,6 +104,15 @@ func (p *Partition) Held() map[string]int64 {
 	return held
 }
 
+// InFlight yields the ranges from the start offset on, each with the member that holds its lock, if any.
+func (p *Partition) InFlight(yield func(Range, string) bool) {
+	for _, s := range p.spans {
+		if !yield(s.Range, s.member) {
+			return
+		}
+	}
+}
+
 // Holds reports whether a member has locked any record.
 func (p *Partition) Holds(member string) bool {
 	return slices.ContainsFunc(p.spans, func(s span) bool { return s.State == Acquired && s.member == member })

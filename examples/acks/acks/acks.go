@@ -88,7 +88,7 @@ func crash(ctx context.Context, s setting, opts ...brokersim.Option) (story.Verd
 	defer shop.Close()
 
 	const pause = time.Millisecond
-	narrator.Chapter("Writes", "150 orders with acks=%s: %s", s.name, s.meaning)
+	narrator.Chapter("Writes", "150 orders with acks=%s", s.name)
 	if err := shop.Place(ctx, 150, pause); err != nil {
 		return story.Verdict{}, err
 	}
@@ -114,6 +114,8 @@ func crash(ctx context.Context, s setting, opts ...brokersim.Option) (story.Verd
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return story.Verdict{}, err
 	}
-	narrator.Conclude(ledger.Verdict())
+	result := ledger.Verdict().Result()
+	result.Why += fmt.Sprintf(" With acks=%s, an order counts as %s.", s.name, s.meaning)
+	narrator.ConcludeWith(ledger.Verdict().String(), result)
 	return ledger.Verdict(), nil
 }

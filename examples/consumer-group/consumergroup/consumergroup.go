@@ -44,12 +44,12 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	narrator.Follow(c, event.GroupRebalancing, event.GroupMemberLeft, event.GroupMemberExpired, event.GroupMemberReplaced,
 		event.GroupGeneration, event.BrokerKilled, event.CoordinatorKilled, event.CoordinatorActive)
 
-	t := &demo{ctx: ctx, narrator: narrator, cluster: c, members: map[string]*member{}}
+	t := &demo{ctx: ctx, narrator: narrator, cluster: c, members: map[string]*member{}, watch: newStopwatch(0)}
 	defer t.close()
 	if err := t.runSteps(); err != nil {
 		return nil, err
 	}
-	narrator.Conclude(t.verdict)
+	narrator.ConcludeWith(t.verdict.String(), t.verdict.inWords())
 	narrator.Heading("who owned which partitions (* marks the group leader)")
 	narrator.Print(strings.Join(t.table, "\n"))
 	narrator.Close() // before the last members leave
@@ -65,17 +65,17 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 // runSteps runs all steps of the example. Each step is announced, carried out, and then checked.
 func (dm *demo) runSteps() error {
 	for _, s := range []step{
-		{"ann joins", dm.joins("ann"), false},
-		{"bob joins", dm.joins("bob"), false},
-		{"cay joins", dm.joins("cay"), false},
-		{"dan joins, as till-4", dm.joins("dan"), false},
-		{"dan's process restarts", dm.restarts("dan"), true},
-		{"bob leaves", dm.leaves("bob"), false},
-		{"cay crashes", dm.crashes("cay"), false},
-		{"eve joins", dm.joins("eve"), false},
-		{"ann, the group leader, crashes", dm.crashes("ann", "dan"), false},
-		{"the active coordinator is killed", dm.coordinatorDies, true},
-		{"the group coordinator is killed", dm.groupCoordinatorDies, true},
+		{"ann joins", "ann joins", dm.joins("ann"), false},
+		{"bob joins", "bob joins", dm.joins("bob"), false},
+		{"cay joins", "cay joins", dm.joins("cay"), false},
+		{"dan joins", "dan joins, as till-4", dm.joins("dan"), false},
+		{"dan restarts", "dan's process restarts", dm.restarts("dan"), true},
+		{"bob leaves", "bob leaves", dm.leaves("bob"), false},
+		{"cay crashes", "cay crashes", dm.crashes("cay"), false},
+		{"eve joins", "eve joins", dm.joins("eve"), false},
+		{"ann crashes", "ann, the group leader, crashes", dm.crashes("ann", "dan"), false},
+		{"Coordinator dies", "the active coordinator is killed", dm.coordinatorDies, true},
+		{"Broker dies", "the group coordinator is killed", dm.groupCoordinatorDies, true},
 	} {
 		if err := dm.runStep(s); err != nil {
 			return fmt.Errorf("%s: %w", s.what, err)
@@ -86,7 +86,7 @@ func (dm *demo) runSteps() error {
 
 func (dm *demo) joins(name string) action {
 	return func() (_ []zombie, err error) {
-		dm.members[name], err = newMember(dm.cluster, name)
+		dm.members[name], err = newMember(dm.cluster, name, dm.watch)
 		return nil, err
 	}
 }

@@ -38,7 +38,7 @@ func (m *member) OnGroupManageError(err error) {
 	}
 }
 
-func newMember(c *brokersim.Cluster, name string) (*member, error) {
+func newMember(c *brokersim.Cluster, name string, watch *stopwatch) (*member, error) {
 	opts := []kgo.Opt{
 		kgo.SessionTimeout(session),
 		kgo.Balancers(kgo.StickyBalancer()), // one generation for each change; members that stay keep what they can
@@ -46,11 +46,15 @@ func newMember(c *brokersim.Cluster, name string) (*member, error) {
 	if instance, ok := instances[name]; ok {
 		opts = append(opts, kgo.InstanceID(instance))
 	}
-	return startMember(c, name, opts...)
+	return startMember(c, name, watch, opts...)
 }
 
-func startMember(c *brokersim.Cluster, name string, opts ...kgo.Opt) (*member, error) {
+func startMember(c *brokersim.Cluster, name string, watch *stopwatch, opts ...kgo.Opt) (*member, error) {
 	m := &member{name: name, link: c.Client(name)}
+	revoked := func(ctx context.Context, _ *kgo.Client, taken map[string][]int32) {
+		story.ReportRevoked(c, group, name, taken[story.Topic])
+		watch.revoked(ctx, taken[story.Topic])
+	}
 	opts = append(opts,
 		kgo.ClientID(name),
 		kgo.Dialer(m.link.Dial),
@@ -59,6 +63,12 @@ func startMember(c *brokersim.Cluster, name string, opts ...kgo.Opt) (*member, e
 		kgo.HeartbeatInterval(heartbeat),
 		kgo.DisableAutoCommit(),
 		kgo.WithHooks(m),
+		kgo.OnPartitionsRevoked(revoked),
+		kgo.OnPartitionsLost(revoked),
+		kgo.OnPartitionsAssigned(func(_ context.Context, _ *kgo.Client, given map[string][]int32) {
+			story.ReportAssigned(c, group, name, given[story.Topic])
+			watch.assigned(given[story.Topic])
+		}),
 	)
 	client, err := story.NewClient(c, opts...)
 	if err != nil {

@@ -51,10 +51,10 @@ func (p protocol) measureJoin(ctx context.Context, opts []brokersim.Option) (sto
 	narrator := story.NewNarrator(io.Discard) // only for the viewer
 	defer narrator.Close()
 	narrator.Record(c, p.name)
-	watch := &stopwatch{since: map[int32]time.Time{}, changed: make(chan struct{}, 1)}
+	watch := newStopwatch(revocation)
 	for i, name := range []string{"ann", "bob", "cay", "dan"} {
 		narrator.Heading("%s joins", name)
-		m, err := startMember(c, name, p.option, kgo.OnPartitionsAssigned(watch.assigned), kgo.OnPartitionsRevoked(watch.revoked))
+		m, err := startMember(c, name, watch, p.option)
 		if err != nil {
 			return 0, 0, err
 		}
@@ -66,13 +66,18 @@ func (p protocol) measureJoin(ctx context.Context, opts []brokersim.Option) (sto
 			return 0, 0, err
 		}
 	}
-	narrator.ConcludeWith(fmt.Sprintf("verdict: stopped=%d stood-still-ms=%d", stopped, total.Milliseconds()))
+	narrator.ConcludeWith(fmt.Sprintf("verdict: stopped=%d stood-still-ms=%d", stopped, total.Milliseconds()), story.Result{
+		Headline: fmt.Sprintf("When dan joined, %d of %d partitions stood still", stopped, partitions),
+		Why:      fmt.Sprintf("Added up, they had no consumer for %d ms. A member needs %v to revoke partitions.", total.Milliseconds(), revocation),
+		Counts:   []story.Count{story.Counted("stopped", stopped), story.Counted("ms in total", int(total.Milliseconds()))},
+	})
 	return stopped, total, nil
 }
 
 // A stopwatch measures how long partitions have no consumer: from the beginning of a revocation to the next assignment.
 type stopwatch struct {
-	changed chan struct{}
+	changed    chan struct{}
+	revocation time.Duration // how long each revocation takes
 
 	mu       sync.Mutex
 	since    map[int32]time.Time // when each partition without a consumer was revoked
@@ -81,25 +86,29 @@ type stopwatch struct {
 	total    time.Duration
 }
 
-func (s *stopwatch) revoked(ctx context.Context, _ *kgo.Client, taken map[string][]int32) {
+func newStopwatch(revocation time.Duration) *stopwatch {
+	return &stopwatch{since: map[int32]time.Time{}, changed: make(chan struct{}, 1), revocation: revocation}
+}
+
+func (s *stopwatch) revoked(ctx context.Context, taken []int32) {
 	s.mu.Lock()
-	for _, p := range taken[story.Topic] {
+	for _, p := range taken {
 		s.since[p] = time.Now()
 		s.consumed--
 	}
 	s.mu.Unlock()
-	if len(taken[story.Topic]) > 0 {
+	if len(taken) > 0 {
 		select {
-		case <-time.After(revocation):
+		case <-time.After(s.revocation):
 		case <-ctx.Done():
 		}
 	}
 }
 
-func (s *stopwatch) assigned(_ context.Context, _ *kgo.Client, given map[string][]int32) {
+func (s *stopwatch) assigned(given []int32) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, p := range given[story.Topic] {
+	for _, p := range given {
 		if since, ok := s.since[p]; ok {
 			s.stopped, s.total = s.stopped+1, s.total+time.Since(since)
 		}

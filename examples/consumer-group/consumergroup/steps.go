@@ -20,6 +20,7 @@ type demo struct {
 	narrator *story.Narrator
 	cluster  *brokersim.Cluster
 	members  map[string]*member
+	watch    *stopwatch
 	table    []string
 	verdict  verdict
 }
@@ -40,8 +41,18 @@ func (v verdict) String() string {
 		v.Steps, v.OwnedOnce, v.Quiet, v.Kept, v.Zombies, v.Refused)
 }
 
+// inWords returns the verdict for the viewer.
+func (v verdict) inWords() story.Result {
+	return story.Result{
+		Headline: fmt.Sprintf("After %d of %d changes, each partition had exactly one owner", v.OwnedOnce, v.Steps),
+		Why:      fmt.Sprintf("%d of %d commits from outdated members were rejected. The next runs compare one rebalance under three protocols.", v.Refused, v.Zombies),
+		Counts:   []story.Count{story.Counted("changes", v.Steps), story.Counted("late commits", v.Zombies), story.Counted("rejected", v.Refused)},
+	}
+}
+
 // A step is something that happens to the group.
 type step struct {
+	title string // of the chapter in the viewer
 	what  string
 	do    action
 	quiet bool // the step should cause no rebalance, so the generation must stay the same
@@ -53,7 +64,7 @@ type action func() ([]zombie, error)
 // runStep carries out a step, waits until the group is stable, and records which member owns
 // which partitions. Then the zombies try to commit.
 func (dm *demo) runStep(s step) error {
-	dm.narrator.Heading("%s", s.what)
+	dm.narrator.Chapter(s.title, "%s", s.what)
 	dm.narrator.Zero()
 	before, _ := dm.cluster.Snapshot().Group(group)
 	for _, m := range dm.members {
@@ -64,6 +75,9 @@ func (dm *demo) runStep(s step) error {
 		return err
 	}
 	if err := dm.cluster.Wait(dm.ctx, brokersim.All(brokersim.GroupStable(group, len(dm.members)), dm.membersKnowGeneration)); err != nil {
+		return err
+	}
+	if _, _, err := dm.watch.awaitAllConsumed(dm.ctx); err != nil {
 		return err
 	}
 	g, _ := dm.cluster.Snapshot().Group(group)

@@ -22,6 +22,24 @@ func (t tally) String() string {
 	return fmt.Sprintf("orders=%d priced=%d lost=%d duplicates=%d", t.orders, t.priced, t.orders-t.priced, t.duplicates)
 }
 
+// inWords returns the tally for the viewer.
+func (t tally) inWords(transactional bool) story.Result {
+	result := story.Result{
+		Headline: fmt.Sprintf("%d orders have %d prices", t.orders, t.priced+t.duplicates),
+		Why:      "A price that was written before the program died stays in the log, and consumers read it as well as its duplicate.",
+		Counts: []story.Count{
+			story.Counted("orders", t.orders), story.Counted("priced", t.priced), story.Counted("lost", t.orders-t.priced), story.Counted("duplicated", t.duplicates),
+		},
+	}
+	if transactional {
+		result.Why = "A price that was written before the program died stays in the log, but it is aborted, and read_committed consumers skip it."
+	}
+	if t.ok() && t.duplicates == 0 {
+		result.Headline = "Each order has exactly one price"
+	}
+	return result
+}
+
 // A verdict has the tallies without transactions and with them.
 type verdict struct{ without, with tally }
 
@@ -48,7 +66,7 @@ func (d *demo) audit(order int64) (tally, error) {
 	reader.Finished(priced)
 	prices, broken := d.history.Count(priced), d.history.Broken()
 	result := tally{d.history.Count(story.Topic).Acked, prices.Read, prices.Doubled, broken}
-	d.narrator.ConcludeWith("verdict: " + result.String())
+	d.narrator.ConcludeWith("verdict: "+result.String(), result.inWords(d.transactional))
 
 	d.printLog(all, delivered, order)
 	for _, err := range broken {

@@ -61,6 +61,7 @@ type demo struct {
 	cluster   *brokersim.Cluster
 	history   history.Records
 	pricer    *pricer
+	written   int64  // the offset of the newest price that was narrated
 	lastEvent uint64 // the newest event that was narrated or skipped; 0 between faults, when events are not narrated
 }
 

@@ -19,14 +19,14 @@ func (d *demo) faults() []fault {
 	const program, leader = "the program is killed", "the leader of priced-0 is killed"
 	if !d.transactional {
 		return []fault{
-			{"Program dies", program, nil, "The price is written and the offset is not. Nothing ties the two together, so the order is priced again."},
+			{"Program dies", program, nil, "The order is priced twice. Its first price was written and its offset was not, and nothing ties the two together."},
 			{"Leader dies", leader, leaderOfPrices, "The price was acknowledged, so the next leader has it. No transaction is needed for that."},
 			{"Group coordinator dies", "the group coordinator is killed", groupCoordinator,
 				"The offsets are in a replicated log, and its next leader handles the commit."},
 		}
 	}
 	return []fault{
-		{"Program dies", program, nil, "The new process has the same transactional id. That aborts the first price, which no consumer has read."},
+		{"Program dies", program, nil, "The first price is aborted. The new process has the same transactional id, which ended the open transaction."},
 		{"Leader dies", leader, leaderOfPrices, "The next leader finds the open transaction in its own log, and holds consumers back until the marker arrives."},
 		{"Transaction coordinator dies", "the transaction coordinator is killed", transactionCoordinator,
 			"The transaction's state is in a replicated log, too. Its next leader finds the open transaction, and completes it."},
@@ -60,19 +60,19 @@ func (d *demo) inject(m fault, order int64) error {
 	if err := d.write(); err != nil {
 		return err
 	}
-	var err error
 	if m.victim == nil {
-		err = d.killProgram()
-	} else {
-		err = d.killBroker(m.victim)
+		return d.killProgram(m.lesson)
 	}
+	err := d.killBroker(m.victim)
 	if err == nil {
 		d.narrator.Explain("  " + m.lesson)
 	}
 	return err
 }
 
-func (d *demo) killProgram() error {
+// killProgram restarts the program, and points out the price that is one too many.
+func (d *demo) killProgram(lesson string) error {
+	surplus, mark := d.written, "aborted"
 	d.pricer.kill()
 	d.say("the program is killed before it commits, and is started again")
 	if err := d.pricer.start(d.ctx); err != nil {
@@ -81,7 +81,14 @@ func (d *demo) killProgram() error {
 	if err := d.write(); err != nil {
 		return err
 	}
-	return d.commit()
+	if err := d.commit(); err != nil {
+		return err
+	}
+	if !d.transactional {
+		surplus, mark = d.written, "duplicate"
+	}
+	d.narrator.Point(priced, surplus, mark, "  "+lesson)
+	return nil
 }
 
 // killBroker kills the broker that has a role, and restarts it after the current order is committed.
@@ -99,7 +106,7 @@ func (d *demo) killBroker(role func(brokersim.Snapshot) int32) error {
 	if err := errors.Join(d.commit(), victim.Start()); err != nil {
 		return err
 	}
-	d.narrator.Say("broker %d is started again", victim.ID())
+	d.narrator.Note("broker %d is started again", victim.ID())
 	return d.cluster.Wait(d.ctx, brokersim.FullISR())
 }
 
@@ -120,6 +127,7 @@ func (d *demo) write() error {
 			return err
 		}
 	}
+	d.written = price.Offset
 	readers := "consumers can read it immediately"
 	if p, _ := d.cluster.Snapshot().Partition(priced, 0); p.LastStable <= price.Offset {
 		readers = "that is the last stable offset, and consumers wait there"

@@ -37,7 +37,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 	defer c.Close()
 	narrator.Record(c, "Leader failover, acks=all")
-	narrator.Say("%s is active; brokers at %v", c.Snapshot().Quorum.Active, c.Addrs())
+	narrator.Note("%s is active; brokers at %v", c.Snapshot().Quorum.Active, c.Addrs())
 	if err := describeTopic(ctx, narrator, c); err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	for _, id := range verdict.Lost {
 		narrator.Print("lost: " + id)
 	}
-	return narrator.Conclude(verdict), nil
+	return narrator.Conclude(verdict, "Each was on every in-sync replica before its ack, so the new leader had it."), nil
 }
 
 // A demo holds the state for the main steps of the example, which runSteps runs in order.

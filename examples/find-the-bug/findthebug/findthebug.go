@@ -49,7 +49,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, fmt.Errorf("the story fails without any fault: %v", o.Failures[0])
 	}
 	narrator.Print("the test passes: every order is billed")
-	narrator.ConcludeWith("The test passes: every order is billed.")
+	narrator.ConcludeWith("the test passes", story.Result{Headline: "The test passes", Why: "Without a crash, every order is billed, although the service commits first."})
 
 	narrator.Heading("the search runs the same test with crashes at random requests, responses and effects")
 	found := search(ctx, CommitFirst, 100)
@@ -66,7 +66,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		failed = o
 		narrator.Fail(errors.New(o.Failures[0].Text))
 	} else {
-		narrator.ConcludeWith("This time the crash has missed the bug.")
+		narrator.ConcludeWith("the test passes", story.Result{Headline: "This time the crash has missed the bug", Why: "In real time, the same fault may come at another moment."})
 	}
 	narrator.Print(strings.Join(failed.Timeline, "\n"))
 	narrator.Print(strings.ReplaceAll(failed.Failures[0].Text, "\n\t", " "))
@@ -75,7 +75,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if o := play(BillFirst, schedule, append(opts, narrator.RecordNext("Fixed, with the crash"))); o.Failed() {
 		return nil, fmt.Errorf("the fixed service fails: %v", o.Failures[0])
 	}
-	narrator.ConcludeWith("The test passes: the service bills the orders, and then commits them.")
+	narrator.ConcludeWith("the test passes", story.Result{Headline: "The test passes in spite of the crash", Why: "The service bills the orders, and then commits them."})
 	fixed := search(ctx, BillFirst, fixedRuns)
 	narrator.Print(fmt.Sprintf("the schedule passes, and so do %d further runs with %d crashes", fixed.Runs, fixed.Faults()))
 	return verdict{found.Number, len(schedule.Faults), fixed.Runs}, ctx.Err()

@@ -118,11 +118,18 @@ func (n *Narrator) Chapter(title, format string, args ...any) {
 
 // Say prints a message that is not an event, with the time since Zero.
 func (n *Narrator) Say(format string, args ...any) {
+	n.Note(format, args...)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.viewer.Add(trace.Entry{Kind: trace.Said, Text: fmt.Sprintf(format, args...)})
+}
+
+// Note is Say for a message that the viewer leaves out, because one of its own steps says the same.
+func (n *Narrator) Note(format string, args ...any) {
 	n.catchUp()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	fmt.Fprintln(n.out, n.format.Say(time.Now(), fmt.Sprintf(format, args...)))
-	n.viewer.Add(trace.Entry{Kind: trace.Said, Text: fmt.Sprintf(format, args...)})
 }
 
 // Quote prints the lines of a tool's output, like Say. The viewer shows them below a headline that says what they mean.

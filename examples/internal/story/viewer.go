@@ -2,6 +2,8 @@ package story
 
 import (
 	"context"
+	"fmt"
+	"strings"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/internal/observe/trace"
@@ -34,19 +36,68 @@ func (n *Narrator) Fail(err error) {
 	n.viewer = trace.Tap{}
 }
 
-// Conclude ends the run in the viewer with its outcome, and returns that outcome.
-func (n *Narrator) Conclude(o Outcome) Outcome {
-	n.ConcludeWith(o.String())
-	return o
+// A Result is how the viewer ends a run: with a headline, an explanation, and the figures of the scoreboard.
+type Result = trace.Result
+
+// A Count is a figure of the scoreboard.
+type Count = trace.Count
+
+// Counted returns a figure for a Result.
+func Counted(label string, n int) Count { return Count{Label: label, N: int64(n)} }
+
+// Conclude ends the run in the viewer with a ledger's verdict, and returns the verdict. lesson says why it had to be
+// so; the viewer leaves it out if a guarantee was violated.
+func (n *Narrator) Conclude(v Verdict, lesson string) Verdict {
+	result := v.Result()
+	if v.OK() {
+		result.Why += " " + lesson
+	}
+	n.ConcludeWith(v.String(), result)
+	return v
 }
 
-// ConcludeWith ends the run in the viewer with a verdict. If no ledger has counted, the scoreboard shows the
-// verdict's figures, which have the form name=number.
-func (n *Narrator) ConcludeWith(verdict string) {
+// ConcludeWith ends the run in the viewer with a result. verdict is the same in the terminal's notation.
+func (n *Narrator) ConcludeWith(verdict string, result Result) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.viewer.Add(trace.Entry{Kind: trace.Verdict, Text: verdict})
+	n.viewer.Add(trace.Entry{Kind: trace.Verdict, Text: verdict, Result: &result})
 	n.viewer = trace.Tap{}
+}
+
+// Result returns the verdict in words.
+func (v Verdict) Result() Result {
+	result := Result{Headline: "No acknowledged record was lost", Why: fmt.Sprintf("%d of %d acknowledged orders were read back.", v.Read, v.Acked)}
+	if lost := len(v.Lost); lost == 1 {
+		result.Headline = "1 acknowledged record was lost"
+	} else if lost > 1 {
+		result.Headline = fmt.Sprintf("%d acknowledged records were lost", lost)
+	}
+	return result
+}
+
+// Point is Explain for a sentence about a record of partition 0 of a topic. The viewer shows that record, with a mark.
+func (n *Narrator) Point(topic string, offset int64, mark, text string) {
+	n.Print(text)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.viewer.Add(trace.Entry{Kind: trace.Pointed, Topic: topic, First: offset, Text: mark, Detail: strings.TrimSpace(text)})
+}
+
+// ReportRevoked tells the viewer that a member of a group has stopped consuming partitions of Topic.
+func ReportRevoked(c *brokersim.Cluster, group, client string, partitions []int32) {
+	reportConsuming(c, trace.Entry{Kind: trace.Revoked, Group: group, Client: client}, partitions)
+}
+
+// ReportAssigned tells the viewer that a member of a group has begun to consume partitions of Topic.
+func ReportAssigned(c *brokersim.Cluster, group, client string, partitions []int32) {
+	reportConsuming(c, trace.Entry{Kind: trace.Assigned, Group: group, Client: client}, partitions)
+}
+
+func reportConsuming(c *brokersim.Cluster, e trace.Entry, partitions []int32) {
+	for _, p := range partitions {
+		e.Topic, e.Partition = Topic, p
+		tapOf(c).Add(e)
+	}
 }
 
 // ReportProcessed tells the viewer that a consumer has processed a record.

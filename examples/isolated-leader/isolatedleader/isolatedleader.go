@@ -83,7 +83,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 	verdict := ledger.Verdict()
 	narrator.Explain(fmt.Sprintf("of the %d unacknowledged orders, %d are in the log", refused, verdict.Unacked))
-	return narrator.Conclude(verdict), nil
+	return narrator.Conclude(verdict, "The isolated leader could acknowledge nothing, so it has truncated only unacknowledged orders."), nil
 }
 
 // pinnedProducer returns a producer whose client is seeded with only the given broker, and so uses

@@ -82,7 +82,11 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	}
 
 	table, v := compare(p.written, p.counted)
-	narrator.Conclude(v)
+	narrator.ConcludeWith(v.String(), story.Result{
+		Headline: fmt.Sprintf("%d of %d lines are counted", v.Counted, v.Written),
+		Why:      "An aggregator stores each total together with its offset, so a line that is fetched again is not counted again.",
+		Counts:   []story.Count{story.Counted("written", v.Written), story.Counted("counted", v.Counted), story.Counted("wrong totals", v.Wrong)},
+	})
 	narrator.Heading("lines counted, compared with lines written")
 	narrator.Print(table)
 	return v, nil

@@ -85,5 +85,5 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return nil, err
 	}
-	return narrator.Conclude(ledger.Verdict()), nil
+	return narrator.Conclude(ledger.Verdict(), "Without a coordinator, writes had to wait only when the ISR had to change."), nil
 }

@@ -55,7 +55,11 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	for _, id := range verdict.Lost {
 		narrator.Print("lost: " + id)
 	}
-	return narrator.Conclude(verdict), nil
+	narrator.ConcludeWith(verdict.String(), story.Result{
+		Headline: fmt.Sprintf("%d of %d orders were cooked, %d of them twice", verdict.Processed, verdict.Orders, verdict.Twice),
+		Why:      "A consumer commits only after cooking. So a crash loses no order, but the next owner repeats what was not committed.",
+	})
+	return verdict, nil
 }
 
 // A kitchen holds the state for the steps of the example, which runSteps runs in order.
@@ -117,7 +121,7 @@ func (k *kitchen) brokerDies() error {
 
 func (k *kitchen) coordinatorDies() error {
 	active := k.cluster.Coordinator().Active()
-	k.narrator.Chapter("Coordinator dies", "%s is killed, which manages the group's membership", active.Name())
+	k.narrator.Chapter("Coordinator dies", "%s is killed, which keeps track of the group's members; in Kafka, a broker does that", active.Name())
 	k.narrator.Zero()
 	if err := active.Kill(); err != nil {
 		return err

@@ -50,7 +50,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return nil, err
 	}
-	return narrator.Conclude(ledger.Verdict()), nil
+	return narrator.Conclude(ledger.Verdict(), "The old replica was removed only after the new one had caught up."), nil
 }
 
 // A move holds the state that the steps of the example share.

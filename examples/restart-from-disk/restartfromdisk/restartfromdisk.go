@@ -104,8 +104,12 @@ func (o outage) run(ctx context.Context, dir string, opts []brokersim.Option) (v
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return v, "", err
 	}
-	narrator.Explain(o.why)
-	narrator.Conclude(ledger.Verdict())
+	result := ledger.Verdict().Result()
+	if c.Partition(story.Topic, 0).HighWatermark == 0 {
+		result.Why = "The logs are empty, because no order had reached a disk."
+	}
+	result.Why += " That is " + o.why + "."
+	narrator.ConcludeWith(ledger.Verdict().String(), result)
 	return ledger.Verdict(), describeElection(ctx, c), nil
 }
 
@@ -141,6 +145,7 @@ func (o outage) crashUnderLoad(ctx context.Context, ledger *story.Ledger, opts [
 	for _, n := range c.Coordinator().Nodes() {
 		errs = append(errs, o.node(n))
 	}
+	narrator.Explain("every node is down. The next run starts a new cluster from the same disks.")
 	return errors.Join(errs...)
 }
 

@@ -71,7 +71,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err := story.ReadAll(ctx, c, ledger); err != nil {
 		return nil, err
 	}
-	return narrator.Conclude(ledger.Verdict()), nil
+	return narrator.Conclude(ledger.Verdict(), "The slow follower delayed the acks only until it left the ISR."), nil
 }
 
 // leaderEnd holds when the leader's log has reached offset.

@@ -107,7 +107,12 @@ func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim
 		return 0, err
 	}
 	lost = len(ledger.Verdict().Lost)
-	narrator.Say("%d acknowledged orders are lost", lost)
-	narrator.Conclude(ledger.Verdict())
+	narrator.Note("%d acknowledged orders are lost", lost)
+	result := ledger.Verdict().Result()
+	result.Why += map[bool]string{
+		false: " The price was availability: the partition had no leader until the old one returned.",
+		true:  " The partition was available sooner, but its new leader did not have the orders of the old one.",
+	}[allowed]
+	narrator.ConcludeWith(ledger.Verdict().String(), result)
 	return lost, nil
 }

@@ -3,6 +3,7 @@ package workqueue
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -31,6 +32,8 @@ type worker struct {
 	client *kgo.Client
 	stop   context.CancelFunc
 	wg     sync.WaitGroup
+
+	crashed atomic.Bool
 }
 
 func startWorker(q *queue, name string) (w *worker, err error) {
@@ -66,6 +69,7 @@ func (w *worker) do(ctx context.Context, r *kgo.Record) {
 	case crashJob:
 		q.crashOnce.Do(func() {
 			q.say("%s crashes, holding offset %d", w.name, r.Offset)
+			w.crashed.Store(true)
 			w.link.Kill()
 			w.stop()
 		})
@@ -79,6 +83,14 @@ func (w *worker) do(ctx context.Context, r *kgo.Record) {
 	if clock.Sleep(ctx, jobTime) == nil {
 		q.recordDone(job, w.name)
 		r.Ack(kgo.AckAccept)
+	}
+}
+
+// awaitResponses waits until a live worker knows the outcome of its acknowledgements. The viewer learns of a new start
+// offset from the same responses.
+func (w *worker) awaitResponses(ctx context.Context) {
+	if !w.crashed.Load() {
+		_ = w.client.FlushAcks(ctx) // it fails only if ctx ends
 	}
 }
 

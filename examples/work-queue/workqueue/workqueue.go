@@ -53,16 +53,16 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	for _, step := range []struct {
-		heading string
-		jobs    []string
+		title, heading string
+		jobs           []string
 	}{
-		{"four workers share one partition", q.ordinary(40)},
-		{"a job takes longer than its lock, so its worker renews the lock", append([]string{slowJob}, q.ordinary(20)...)},
-		{"a worker crashes in the middle of a job", append([]string{crashJob}, q.ordinary(20)...)},
-		{"the partition's leader dies while jobs are in flight", slices.Insert(q.ordinary(20), 10, leaderJob)},
-		{"a poison job fails every time", append([]string{poisonJob}, q.ordinary(20)...)},
+		{"Four workers", "four workers share one partition", q.ordinary(40)},
+		{"Slow job", "a job takes longer than its lock, so its worker renews the lock", append([]string{slowJob}, q.ordinary(20)...)},
+		{"Worker dies", "a worker crashes in the middle of a job", append([]string{crashJob}, q.ordinary(20)...)},
+		{"Leader dies", "the partition's leader dies while jobs are in flight", slices.Insert(q.ordinary(20), 10, leaderJob)},
+		{"Poison job", "a poison job fails every time", append([]string{poisonJob}, q.ordinary(20)...)},
 	} {
-		narrator.Heading("%s", step.heading)
+		narrator.Chapter(step.title, "%s", step.heading)
 		if err := q.submit(ctx, step.jobs); err != nil {
 			return nil, fmt.Errorf("%s: %w", step.heading, err)
 		}
@@ -72,7 +72,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	if err != nil {
 		return nil, err
 	}
-	narrator.Conclude(v)
+	narrator.ConcludeWith(v.String(), v.inWords())
 	narrator.Close() // before the workers leave
 	return v, nil
 }
@@ -94,7 +94,7 @@ type queue struct {
 
 // open configures the group and starts the workers.
 func (q *queue) open(ctx context.Context) (err error) {
-	if q.producer, err = story.NewClient(q.cluster, kgo.DefaultProduceTopic(topic)); err != nil {
+	if q.producer, err = story.NewClient(q.cluster, kgo.ClientID("boss"), kgo.DefaultProduceTopic(topic)); err != nil {
 		return err
 	}
 	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: group}
@@ -146,13 +146,19 @@ func (q *queue) ordinary(n int) (jobs []string) {
 func (q *queue) submit(ctx context.Context, jobs []string) error {
 	var records []*kgo.Record
 	for _, job := range jobs {
-		records = append(records, kgo.StringRecord(job))
+		records = append(records, kgo.KeyStringRecord(job, job))
 	}
 	if err := q.producer.ProduceSync(ctx, records...).FirstErr(); err != nil {
 		return err
 	}
 	q.submitted = append(q.submitted, jobs...)
-	return q.cluster.Wait(ctx, brokersim.ShareStartOffset(group, topic, 0, int64(len(q.submitted))))
+	if err := q.cluster.Wait(ctx, brokersim.ShareStartOffset(group, topic, 0, int64(len(q.submitted)))); err != nil {
+		return err
+	}
+	for _, w := range q.workers {
+		w.awaitResponses(ctx)
+	}
+	return ctx.Err()
 }
 
 func (q *queue) recordDone(job, worker string) {
@@ -190,6 +196,15 @@ func (v verdict) String() string {
 	return fmt.Sprintf("verdict: jobs=%d done=%d twice=%d dead-letters=%d lost=%d", v.Jobs, v.Done, v.Twice, len(v.Dead), v.Lost)
 }
 
+// inWords returns the verdict for the viewer.
+func (v verdict) inWords() story.Result {
+	return story.Result{
+		Headline: fmt.Sprintf("%d of %d jobs are done, and %d went to the dead-letter topic", v.Done, v.Jobs, len(v.Dead)),
+		Why:      "A job is delivered until a worker's acknowledgement is stored or its deliveries are used up. So a failure can repeat a job.",
+		Counts:   []story.Count{story.Counted("done", v.Done), story.Counted("twice", v.Twice), story.Counted("dead letters", len(v.Dead)), story.Counted("lost", v.Lost)},
+	}
+}
+
 func (q *queue) verdict(ctx context.Context) (v verdict, err error) {
 	if v.Dead, err = q.readDeadLetters(ctx); err != nil {
 		return v, err
@@ -212,7 +227,7 @@ func (q *queue) verdict(ctx context.Context) (v verdict, err error) {
 
 // readDeadLetters returns the jobs in the dead-letter topic, each once.
 func (q *queue) readDeadLetters(ctx context.Context) (jobs []string, _ error) {
-	reader, err := story.NewClient(q.cluster, kgo.ConsumeTopics(deadLetters))
+	reader, err := story.NewClient(q.cluster, kgo.ClientID("audit"), kgo.ConsumeTopics(deadLetters))
 	if err != nil {
 		return nil, err
 	}

@@ -58,7 +58,12 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 		return nil, err
 	}
 	w.verdict.Decided = c.Partition(story.Topic, 0).Leader
-	return w.narrator.Conclude(w.verdict), nil
+	w.narrator.ConcludeWith(w.verdict.String(), story.Result{
+		Headline: fmt.Sprintf("The client sees broker %d as the leader", w.verdict.Seen.Leader),
+		Why:      fmt.Sprintf("The coordinator has elected broker %d. After each watch that fired, the client read the znode again.", w.verdict.Decided),
+		Counts:   []story.Count{story.Counted("watches fired", w.verdict.Fired)},
+	})
+	return w.verdict, nil
 }
 
 type watcher struct {

@@ -8,7 +8,7 @@ type Kind uint8
 // Entries of the cluster. From Position on they come from a broker, and have Broker, Topic and Partition.
 const (
 	Decided   Kind = iota + 1 // the coordinator has applied a metadata entry, whose events follow: Image
-	Ready                     // the cluster has started, and lets clients in
+	Ready                     // the cluster has started, and lets clients in: Config
 	Linked                    // a client has a new link, as after a restart: Client
 	Position                  // a replica has begun a role or cut its log: Log, Image
 	Appended                  // a leader has appended a batch: Client, Epoch, First, Next, Acks, Duplicate, and Batch or Marker
@@ -20,7 +20,7 @@ const (
 	Resumed                   // a group coordinator returns a committed offset: Client, Group, Next
 	Compacted                 // a replica has compacted its log: Log.Gaps
 	Settled                   // a leader has stored a share group member's acknowledgements: Client, Group, Next (the start offset)
-	Locked                    // the locks of a share partition have changed: Group, Epoch, and Locks and Next (the start offset) unless the leader has dropped its state
+	Locked                    // the locks of a share partition have changed: Group, Epoch, and Locks, InFlight and Next (the start offset) unless the leader has dropped its state
 )
 
 // Entries of the clients that belong to an example or to the viewer. They identify a record by its key, in Text.
@@ -30,6 +30,8 @@ const (
 	GaveUp                     // the client has failed to produce it: Client, Text
 	Processed                  // a consumer has processed a record: Client, Topic, Partition, First
 	Lost                       // the record was acknowledged, and is missing at the end: Text
+	Revoked                    // a member has stopped consuming a partition: Client, Group, Topic, Partition
+	Assigned                   // a member has begun to consume a partition: Client, Group, Topic, Partition
 )
 
 // Entries that describe the run.
@@ -37,12 +39,13 @@ const (
 	Named     Kind = iota + 64 // the run belongs to an example, so its records hold no data of a user: Text (the run's name)
 	Chapter                    // a section of the narration begins: Text (a short title), Detail
 	Said                       // a sentence of the narration: Text, Detail
-	Verdict                    // the example's result: Text
+	Verdict                    // the example's result: Text (its verdict), Result
 	Violated                   // the example has shown a test that fails: Err
 	Scored                     // the example counts for itself from now on: Score
 	Scheduled                  // the run belongs to a fault search: Text (its seed and its faults)
 	Tallied                    // a test has ended: Tally
 	Controls                   // the state of the viewer's own clients has changed: Controls
+	Pointed                    // a sentence of the narration about one record: Topic, Partition, First, Text (a word for its cell, or ""), Detail
 )
 
 // An Entry is one thing that has happened. Its slices are valid only while the listener runs.
@@ -67,6 +70,10 @@ type Entry struct {
 	Log    *Log
 	Locks  map[string]int64 // how many records each member id holds
 
+	InFlight []Delivery // the first ranges from a share partition's start offset on
+	Config   *metadata.BrokerConfig
+	Result   *Result
+
 	Text, Detail string
 	Score        func() []Count // called with the listener's lock held, so it must not report entries
 	Controls     *ControlState
@@ -81,6 +88,20 @@ type Log struct {
 	Leads                     bool
 	Truncated                 bool // the log was just truncated, and event.LogTruncated follows
 	MinISR                    int
+}
+
+// A Delivery is a range of a share partition's records that have the same state.
+type Delivery struct {
+	First, Last int64
+	State       string // "available", "acquired", "acknowledged", "archiving" or "archived"
+	Count       int16  // how often the records were delivered
+	Member      string // the id of the member that holds their lock, if any
+}
+
+// A Result is the outcome of an example's run, in words.
+type Result struct {
+	Headline, Why string
+	Counts        []Count // nil: the scoreboard stays as it is
 }
 
 // A Count is one figure of the scoreboard.
