@@ -127,9 +127,9 @@ var claims = map[string]func(statement) bool{
 	`^Broker (\d) begins epoch (\d+) at offset (\d+)`: func(s statement) bool {
 		return s.part.Leader == s.n(1) && s.part.Epoch == s.n(2) && s.part.Logs[s.n(1)].End == s.n(3)
 	},
-	`^Broker (\d) truncates`:              func(s statement) bool { return s.part.Logs[s.n(1)].End <= s.part.Logs[s.part.Leader].End },
-	`truncates (\d+) acknowledged record`: func(s statement) bool { return s.count("lost") >= s.n(1) },
-	`moves from \[.* No old replica is`:   func(s statement) bool { return len(s.part.Adding) > 0 },
+	`^Broker (\d) truncates`:                                   func(s statement) bool { return s.part.Logs[s.n(1)].End <= s.part.Logs[s.part.Leader].End },
+	`(?:truncates|restarts without) (\d+) acknowledged record`: func(s statement) bool { return s.count("lost") >= s.n(1) },
+	`moves from \[.* No old replica is`:                        func(s statement) bool { return len(s.part.Adding) > 0 },
 	`has moved from \S+ to \[([\d,]+)\]`: func(s statement) bool {
 		return fmt.Sprint(s.part.On) == "["+strings.ReplaceAll(s.match[1], ",", " ")+"]"
 	},

@@ -18,7 +18,7 @@ import (
 // silencePatch returns the changes of the silences after an event, by node.
 func (r *run) silencePatch(e brokersim.Event, ms float64) tree {
 	before := child(tree(r.now), "silent")
-	if r.config == nil || len(before) == 0 && !actions[e.Kind] && e.Kind != event.CoordinatorActive {
+	if r.config == nil || len(before) == 0 && !actions[e.Kind] && e.Kind != event.CoordinatorActive && e.Kind != event.SessionExpired {
 		return nil
 	}
 	now := tree{}
