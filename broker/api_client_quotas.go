@@ -51,7 +51,7 @@ func checkQuotaFilter(filter []kmsg.DescribeClientQuotasRequestComponent) error 
 		seen[c.EntityType] = true
 	}
 	if seen[metadata.IPEntity] && len(seen) > 1 {
-		return fmt.Errorf("%w: a filter for an ip cannot also be for a user or a client-id", metadata.ErrInvalidRequest)
+		return fmt.Errorf("%w: Invalid entity filter component combination: a filter for an ip cannot also be for a user or a client-id", metadata.ErrInvalidRequest)
 	}
 	return nil
 }

@@ -74,7 +74,7 @@ func (b *Broker) alterCredentials(ctx context.Context, r *wire.Request, req *kms
 	}
 	var rejected []kmsg.AlterUserSCRAMCredentialsResponseResult
 	if r.Conn.Listener() != metadata.InternalListener {
-		rejected = takeInvalidCredentials(req, b.cfg.Security.HasSASL())
+		rejected = takeInvalidCredentials(req, b.isEnabled(scramFeature))
 	}
 	return forwarded(b, func(ctx context.Context, req *kmsg.AlterUserSCRAMCredentialsRequest) kmsg.Response {
 		resp := req.ResponseKind().(*kmsg.AlterUserSCRAMCredentialsResponse)
@@ -111,7 +111,7 @@ const maxCredentialField = 1<<15 - 1
 
 // takeInvalidCredentials removes all changes of the users that have an invalid one from req, and returns each such
 // user's first error.
-func takeInvalidCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest, hasSASL bool) (rejected []kmsg.AlterUserSCRAMCredentialsResponseResult) {
+func takeInvalidCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest, mayStore bool) (rejected []kmsg.AlterUserSCRAMCredentialsResponseResult) {
 	seen, failed := map[string]bool{}, map[string]bool{}
 	check := func(user string, mechanism int8, with *kerr.Error, why string) {
 		switch {
@@ -136,7 +136,7 @@ func takeInvalidCredentials(req *kmsg.AlterUserSCRAMCredentialsRequest, hasSASL 
 			check(u.Name, u.Mechanism, kerr.UnacceptableCredential, fmt.Sprintf("%d iterations; %d to %d are allowed", u.Iterations, auth.MinIterations, auth.MaxIterations))
 		case len(u.Salt) > maxCredentialField:
 			check(u.Name, u.Mechanism, kerr.UnacceptableCredential, fmt.Sprintf("a salt has at most %d bytes", maxCredentialField))
-		case !hasSASL:
+		case !mayStore:
 			check(u.Name, u.Mechanism, kerr.UnsupportedSaslMechanism, noAuthentication)
 		default:
 			check(u.Name, u.Mechanism, nil, "")

@@ -101,7 +101,7 @@ func (b *Broker) memberHeartbeat(t consumergroup.Type) handler[kmsg.Request] {
 
 // isEnabled reports whether an option of the cluster has turned on a feature that unsupportedFeature names.
 func (b *Broker) isEnabled(feature string) bool {
-	return feature == aclFeature && b.cfg.Security.HasAuthorizer() || feature == scramFeature && b.cfg.Security.HasSASL()
+	return feature == aclFeature && b.cfg.Security.HasAuthorizer() || feature == scramFeature && (b.cfg.Security.HasSASL() || b.cfg.config().Strict)
 }
 
 // The features that a cluster has only with an option.

@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -31,6 +32,9 @@ func (a *activeCoordinator) alterConfigs(req kmsg.Request, from int32, propose p
 		}
 		if c.Type == metadata.BrokerScope && rejected[i] == nil {
 			rejected[i] = a.n.cfg.Broker.CheckConnectionLimits(a.n.Image(), c)
+		}
+		if c.Type == metadata.BrokerScope && rejected[i] == nil && a.n.cfg.Broker.Strict {
+			rejected[i] = checkListenerConfigs(c)
 		}
 		if rejected[i] == nil {
 			cmd.Resources = append(cmd.Resources, c)
@@ -64,4 +68,27 @@ func (a *activeCoordinator) checkGroupConfigs(c metadata.ResourceChange) error {
 		return err
 	}
 	return a.n.cfg.Broker.In(im, metadata.AnyBroker).CheckGroupConfigs(configs)
+}
+
+var (
+	// needsListener matches the configs that Kafka changes at run time only with the prefix of a listener.
+	needsListener = regexp.MustCompile(`^ssl\.(keystore\.|truststore\.|key\.password$)`)
+	// needsBroker matches the configs that Kafka changes at run time only for one broker, unless they match listenerLimit.
+	needsBroker   = regexp.MustCompile(`^(ssl\.|sasl\.|listener\.|listeners$|principal\.builder\.class$|cordoned\.log\.dirs$)`)
+	listenerLimit = regexp.MustCompile(`^listener\.name\.[^.]*\.(max\.connections|max\.connection\.creation\.rate|num\.network\.threads)$`)
+)
+
+// checkListenerConfigs rejects a config of listeners that is set where Kafka does not accept it. The state machine
+// cannot, because the Raft log may hold such changes that were accepted.
+func checkListenerConfigs(c metadata.ResourceChange) error {
+	for _, change := range c.Changes {
+		switch name := change.Name; {
+		case change.Op == metadata.DeleteConfig:
+		case needsListener.MatchString(name):
+			return fmt.Errorf("%w: %.200s can change at run time only for one listener; put listener.name.NAME. before it", metadata.ErrInvalidRequest, name)
+		case c.Name == "" && needsBroker.MatchString(name) && !listenerLimit.MatchString(name):
+			return fmt.Errorf("%w: %.200s cannot be set for all brokers; name a broker", metadata.ErrInvalidRequest, name)
+		}
+	}
+	return nil
 }

@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"time"
 
@@ -68,6 +69,9 @@ func (a *activeCoordinator) createTopics(req *kmsg.CreateTopicsRequest, propose 
 // newTopic converts one topic of the request.
 func newTopic(t kmsg.CreateTopicsRequestTopic, id metadata.UUID) (state.NewTopic, error) {
 	topic := state.NewTopic{Name: t.Topic, ID: id, Partitions: t.NumPartitions, ReplicationFactor: t.ReplicationFactor}
+	if t.Topic == metadataTopic { // The state machine also rejects it, but not with Kafka's error code.
+		return topic, fmt.Errorf("%w: %s is reserved for the metadata log", metadata.ErrInvalidRequest, t.Topic)
+	}
 	for _, c := range t.Configs {
 		if c.Value == nil {
 			return topic, fmt.Errorf("%w: %s has no value", metadata.ErrInvalidConfig, c.Name)
@@ -99,6 +103,9 @@ func (a *activeCoordinator) createdTopic(c state.CreatedTopic) kmsg.CreateTopics
 	t := kmsg.NewCreateTopicsResponseTopic()
 	t.Topic, t.ErrorCode, t.ErrorMessage = c.Name, wire.Code(c.Err), wire.Message(c.Err)
 	t.Configs = []kmsg.CreateTopicsResponseTopicConfig{}
+	if errors.Is(c.Err, metadata.ErrTopicAlreadyExists) { // Programs match Kafka's text.
+		t.ErrorMessage = new("Topic '" + c.Name + "' already exists.")
+	}
 	if c.Err != nil {
 		t.NumPartitions, t.ReplicationFactor = -1, -1
 		return t

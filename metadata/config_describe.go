@@ -30,12 +30,15 @@ func (c *BrokerConfig) DescribeTopic(overrides map[string]string) []ConfigEntry 
 	return entries
 }
 
+// dynamicOnly lists the broker configs that Kafka describes only while they are set.
+var dynamicOnly = []string{"leader.replication.throttled.rate", "follower.replication.throttled.rate", "replica.alter.log.dirs.io.max.bytes.per.second"}
+
 // DescribeBroker returns every config of the broker, sorted by name.
 func (c *BrokerConfig) DescribeBroker() []ConfigEntry {
 	names := slices.Collect(maps.Keys(c.given))
 	names = slices.AppendSeq(slices.AppendSeq(names, maps.Keys(c.onAll)), maps.Keys(c.onBroker))
 	for name, def := range configIndex[BrokerScope] {
-		if !def.Internal {
+		if !def.Internal && (!c.Strict || !slices.Contains(dynamicOnly, name)) {
 			names = append(names, name)
 		}
 	}

@@ -86,9 +86,9 @@ func (q QuotaEntity) Validate() error {
 	case q == QuotaEntity{}:
 		return fmt.Errorf("%w: a quota needs a user, a client-id or an ip", ErrInvalidRequest)
 	case q.IP.Kind != QuotaAbsent && q != QuotaEntity{IP: q.IP}:
-		return fmt.Errorf("%w: a quota for an ip cannot also be for a user or a client-id", ErrInvalidRequest)
+		return fmt.Errorf("%w: Invalid quota entity combination: a quota for an ip cannot also be for a user or a client-id", ErrInvalidRequest)
 	case q.IP.Kind == QuotaNamed && !isIP:
-		return fmt.Errorf("%w: %.100q is not an IP address; host names are not resolved here, so give the address", ErrInvalidRequest, q.IP.Name)
+		return fmt.Errorf("%w: %.100q is not a valid IP address; host names are not resolved here, so give the address", ErrInvalidRequest, q.IP.Name)
 	}
 	return nil
 }

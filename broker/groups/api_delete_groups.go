@@ -14,6 +14,7 @@ package groups
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -34,9 +35,11 @@ func (g *Groups) DeleteGroups(ctx context.Context, req *kmsg.DeleteGroupsRequest
 		for _, id := range req.Groups {
 			a := kmsg.NewDeleteGroupsResponseGroup()
 			a.Group = id
-			if err := g.deleteGroup(ctx, id); err != nil {
-				a.ErrorCode, a.ErrorMessage = wire.Code(err), wire.Message(err)
+			err := g.deleteGroup(ctx, id)
+			if errors.Is(err, metadata.ErrGroupIDNotFound) {
+				err = groupNotFoundError(id)
 			}
+			a.ErrorCode, a.ErrorMessage = wire.Code(err), wire.Message(err)
 			resp.Groups = append(resp.Groups, a)
 		}
 		return resp

@@ -69,7 +69,7 @@ func (g *Groups) describeGroup(ctx context.Context, id string) (kmsg.DescribeGro
 		a.State = consumergroup.Empty.String()
 	default:
 		a.State = consumergroup.Dead.String()
-		return a, fmt.Errorf("%w: %q", metadata.ErrGroupIDNotFound, id)
+		return a, groupNotFoundError(id)
 	}
 	return a, nil
 }

@@ -77,6 +77,8 @@ func (g *Groups) serverSideGroup(ctx context.Context, id string, t consumergroup
 	switch {
 	case err != nil:
 		return nil, err
+	case f == nil && !s.exists(id):
+		return nil, groupNotFoundError(id)
 	case f == nil || f.Type != t:
 		return nil, fmt.Errorf("%w: there is no %v group %q", metadata.ErrGroupIDNotFound, t, id)
 	}

@@ -103,9 +103,16 @@ func (g *Groups) fetchOffsets(ctx context.Context, requested kmsg.OffsetFetchReq
 	if requested.Topics == nil {
 		requested.Topics = topicsOf(at.commits, g.image())
 	}
+	var unknownIDs []kmsg.OffsetFetchResponseGroupTopic // Kafka lists them last.
 	for _, t := range requested.Topics {
-		a.Topics = append(a.Topics, g.fetchedTopic(t, at, req.Version >= 10))
+		topic := g.fetchedTopic(t, at, req.Version >= 10)
+		if len(topic.Partitions) > 0 && topic.Partitions[0].ErrorCode == wire.Code(metadata.ErrUnknownTopicID) {
+			unknownIDs = append(unknownIDs, topic)
+		} else {
+			a.Topics = append(a.Topics, topic)
+		}
 	}
+	a.Topics = append(a.Topics, unknownIDs...)
 	return a
 }
 

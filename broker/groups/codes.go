@@ -4,6 +4,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/metadata"
 	"github.com/brokersim/brokersim/wire"
 )
 
@@ -43,3 +44,10 @@ func substituteCode(resp kmsg.Response) {
 		resp.ErrorCode = retriableCode(kmsg.SyncGroup, resp.ErrorCode)
 	}
 }
+
+// A groupNotFoundError is ErrGroupIDNotFound for the group with this id. It has Kafka's text, which tools print and
+// scripts match.
+type groupNotFoundError string
+
+func (id groupNotFoundError) Error() string { return "Group " + string(id) + " not found." }
+func (groupNotFoundError) Unwrap() error    { return metadata.ErrGroupIDNotFound }

@@ -43,20 +43,8 @@ func (s *Shard[T, R]) load() bool {
 }
 
 func (s *Shard[T, R]) tryLoad() error {
-	now := time.Now()
-	noOp := record.BatchOf([]record.KeyValue{{Key: s.format.NoOp}}, now.UnixMilli())
-	first, err := s.Replica.AppendAnySize(s.Context, s.Epoch, noOp, 1, now)
+	end, err := s.commitNoOp()
 	if err != nil {
-		return err
-	}
-	if err := s.Replica.AwaitSynced(first); err != nil {
-		return err
-	}
-	end := first.LastOffset + 1
-	if !guard.NoOpFirst.Holds() {
-		end = s.Replica.HighWatermark()
-	}
-	if err := s.Replica.AwaitPassed(s.Context, s.Epoch, end); err != nil {
 		return err
 	}
 	s.epochBegun()
@@ -68,6 +56,28 @@ func (s *Shard[T, R]) tryLoad() error {
 	defer s.mu.Unlock()
 	s.table = table
 	return nil
+}
+
+// commitNoOp writes the no-op record, and returns the offset after it once it is committed. The first leader has no
+// predecessor, so with Strict it leaves the log empty, as in Kafka.
+func (s *Shard[T, R]) commitNoOp() (end int64, _ error) {
+	if s.cfg.Config().Strict && s.Epoch == 0 && s.Replica.Log().LogEndOffset() == 0 {
+		return 0, nil
+	}
+	now := time.Now()
+	noOp := record.BatchOf([]record.KeyValue{{Key: s.format.NoOp}}, now.UnixMilli())
+	first, err := s.Replica.AppendAnySize(s.Context, s.Epoch, noOp, 1, now)
+	if err != nil {
+		return 0, err
+	}
+	if err := s.Replica.AwaitSynced(first); err != nil {
+		return 0, err
+	}
+	end = first.LastOffset + 1
+	if !guard.NoOpFirst.Holds() {
+		end = s.Replica.HighWatermark()
+	}
+	return end, s.Replica.AwaitPassed(s.Context, s.Epoch, end)
 }
 
 // read returns the table of the records below the offset end.

@@ -14,10 +14,9 @@ var differences = map[string]string{
 	"fetch beyond the last stable offset":                        "the fetch waits, as it does at the last stable offset; Kafka returns the same empty response immediately, so the client polls in a busy loop",
 	"fetch one batch of two aborted transactions":                "brokersim lists only the aborted transactions that overlap the returned records; Kafka lists them up to the next entry of its offset index",
 
-	"ApiVersions":               "brokersim lists only the features that it supports, and [other requests](#requests)",
-	"DescribeQuorum":            "brokers are listed as observers; in the recorded Kafka cluster every broker is also a voter",
-	"UnregisterController":      "brokersim rejects every id as unsupported, because its coordinator nodes are fixed; Kafka first checks that the id is registered",
-	"AlterUserSCRAMCredentials": "brokersim rejects a password, because no client could log in with it; Kafka stores it",
+	"ApiVersions":          "brokersim lists only the features that it supports, and [other requests](#requests)",
+	"DescribeQuorum":       "brokers are listed as observers; in the recorded Kafka cluster every broker is also a voter",
+	"UnregisterController": "brokersim rejects every id as unsupported, because its coordinator nodes are fixed; Kafka first checks that the id is registered",
 
 	"a broker's config that nobody knows":       "brokersim rejects the unknown config, which reveals typos; Kafka stores it for plugins",
 	"DescribeConfigs of a subscription":         "no configs are listed, because brokersim does not collect client metrics",

@@ -64,3 +64,58 @@ func TestStrict_KafkasTimingsAreDescribedAsDefaults(t *testing.T) {
 		require.Equal(t, want, synonyms[name], name)
 	}
 }
+
+func TestStrict_ANewInternalTopicIsEmpty(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Coordinators(1), brokersim.Strict(), brokersim.Topic("orders", 1, 1), brokersim.BrokerConfig("offsets.topic.num.partitions=1"))
+		admin := kadm.NewClient(clustertest.Client(t, c))
+		var offsets kadm.Offsets
+		offsets.AddOffset("orders", 0, 7, -1)
+		require.NoError(t, admin.CommitAllOffsets(t.Context(), "billing", offsets))
+		require.EqualValues(t, 1, c.Partition(metadata.OffsetsTopic, 0).HighWatermark, "the commit is the only record")
+
+		first := c.Leader(metadata.OffsetsTopic, 0)
+		require.NoError(t, first.Stop())
+		fetched, err := kadm.NewClient(clustertest.ClientWithout(t, c, first)).FetchOffsets(t.Context(), "billing")
+		require.NoError(t, err)
+		require.EqualValues(t, 7, fetched["orders"][0].At)
+	})
+}
+
+func TestErrorsThatProgramsMatchAreKafkas(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Topic("orders", 1, 1), brokersim.BrokerConfig("offsets.topic.num.partitions=1"))
+		client := clustertest.Client(t, c)
+		created, err := kadm.NewClient(client).CreateTopics(t.Context(), 1, 1, nil, "orders", "__cluster_metadata")
+		require.NoError(t, err)
+		require.Equal(t, "Topic 'orders' already exists.", created["orders"].ErrMessage)
+		require.ErrorIs(t, created["__cluster_metadata"].Err, kerr.InvalidRequest)
+
+		described, err := (&kmsg.DescribeGroupsRequest{Groups: []string{"billing"}}).RequestWith(t.Context(), client)
+		require.NoError(t, err)
+		require.Equal(t, "Group billing not found.", *described.Groups[0].ErrorMessage)
+		deleted, err := (&kmsg.DeleteGroupsRequest{Groups: []string{"billing"}}).RequestWith(t.Context(), client)
+		require.NoError(t, err)
+		require.Equal(t, "Group billing not found.", *deleted.Groups[0].ErrorMessage)
+	})
+}
+
+func TestStrict_BrokerConfigsAreSetAndListedWhereKafkaHasThem(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Brokers(1), brokersim.Coordinators(1), brokersim.Strict())
+		admin := kadm.NewClient(clustertest.Client(t, c))
+		set := func(name, value string, broker ...int32) error {
+			return alterError(admin.AlterBrokerConfigs(t.Context(), []kadm.AlterConfig{{Name: name, Value: &value}}, broker...))
+		}
+		require.ErrorIs(t, set("ssl.truststore.type", "PEM", 1), kerr.InvalidRequest)
+		require.ErrorIs(t, set("listener.name.inside.ssl.truststore.type", "PEM"), kerr.InvalidRequest)
+		require.NoError(t, set("listener.name.inside.ssl.truststore.type", "PEM", 1))
+		require.NoError(t, set("listener.name.inside.max.connections", "100"))
+
+		require.NoError(t, set("leader.replication.throttled.rate", "100", 1))
+		c.Must(clustertest.MetadataPropagated)
+		described := byName(t)(admin.DescribeBrokerConfigs(t.Context(), 1))
+		require.Contains(t, described, "leader.replication.throttled.rate")
+		require.NotContains(t, described, "follower.replication.throttled.rate")
+	})
+}
