@@ -216,6 +216,11 @@ func (c *conn) resetOffsets(ctx context.Context, r *request) (*remoting.Frame, e
 	for _, commit := range commits {
 		err = cmp.Or(err, commit.wait(ctx))
 	}
+	if errors.As(err, new(*rejection)) { // after another error, the commit may still succeed
+		c.g.mu.Lock()
+		defer c.g.mu.Unlock()
+		c.g.progress.forget(func(at groupQueue) bool { return at.group == group })
+	}
 	return offsetTable(queues, rows, ""), err
 }
 

@@ -130,13 +130,25 @@ func (g *Gateway) commit(at groupQueue, offset int64) (*commit, error) {
 	return g.offsets.commit(at.group, at.queue, offset)
 }
 
-// takeReset returns the offset to which an operator has reset the queue, once.
-func (g *Gateway) takeReset(at groupQueue) (offset int64, ok bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	offset, ok = g.progress.resets[at]
-	delete(g.progress.resets, at)
-	return offset, ok
+// followReset returns the response that tells a consumer of a reset, or nil if the consumer is where it should be.
+func (c *conn) followReset(ctx context.Context, at groupQueue, asked int64) (resp *remoting.Frame, err error) {
+	c.g.mu.Lock()
+	offset, ok := c.g.progress.resets[at]
+	c.g.mu.Unlock()
+	if !ok {
+		return nil, nil
+	}
+	if offset != asked {
+		if resp, err = c.offsetMoved(ctx, at.queue, offset); err != nil {
+			return nil, err
+		}
+	}
+	c.g.mu.Lock()
+	defer c.g.mu.Unlock()
+	if c.g.progress.resets[at] == offset {
+		delete(c.g.progress.resets, at)
+	}
+	return resp, nil
 }
 
 // awaitMessages fetches until there is something to report, or wait has passed. It holds no messages while it waits.
@@ -145,8 +157,8 @@ func (c *conn) awaitMessages(r *request, p pull, wait time.Duration) (*remoting.
 	ctx, cancel := context.WithTimeout(c.open, wait+requestTimeout)
 	defer cancel()
 	for {
-		if offset, ok := c.g.takeReset(p.groupQueue); ok && offset != asked {
-			return c.offsetMoved(ctx, p.queue, offset)
+		if resp, err := c.followReset(ctx, p.groupQueue, asked); resp != nil || err != nil {
+			return resp, err
 		}
 		f, err := c.fetch(ctx, p)
 		if errors.Is(err, kerr.OffsetOutOfRange) {

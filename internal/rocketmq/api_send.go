@@ -170,8 +170,10 @@ func (c *conn) sendToQueue(ctx context.Context, r *request, q queue, all []remot
 	if err != nil {
 		return nil, err
 	}
-	if c.g.settings.topic(q.topic, info).Perm&mayWrite == 0 {
+	if t := c.g.settings.topic(q.topic, info); t.Perm&mayWrite == 0 {
 		return nil, forbidden("a send to RocketMQ topic "+q.topic, "the topic is not writable; give it the permission 6 with mqadmin updateTopic")
+	} else if queues := max(t.ReadQueues, t.WriteQueues); q.id >= queues { // no consumer would get the message
+		return nil, noQueue(q, int(queues))
 	}
 	if batch {
 		return c.sendBatch(ctx, q, info, all)

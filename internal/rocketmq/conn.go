@@ -209,6 +209,21 @@ func (c *conn) respond(f *remoting.Frame) {
 
 // handle returns the response to a request. nil stands for success without fields.
 func (c *conn) handle(ctx context.Context, r *request) (*remoting.Frame, error) {
+	switch r.Code { // These need no settings, so members can return while the brokers are down.
+	case remoting.Heartbeat:
+		return nil, c.heartbeat(ctx, r)
+	case remoting.Unregister:
+		c.unregister(r)
+		return nil, nil
+	case remoting.ListMembers:
+		return c.listMembers(r)
+	case remoting.Lock, remoting.Unlock:
+		return c.lock(r)
+	case remoting.CheckFilter:
+		return nil, checkFilter(r)
+	case remoting.EndTransaction:
+		return nil, c.endTransaction(ctx, r)
+	}
 	if err := c.g.settings.await(ctx); err != nil {
 		return nil, err
 	}
@@ -222,8 +237,6 @@ func (c *conn) handle(ctx context.Context, r *request) (*remoting.Frame, error) 
 		return c.send(ctx, r)
 	case remoting.SendBack:
 		return nil, c.sendBack(ctx, r)
-	case remoting.EndTransaction:
-		return nil, c.endTransaction(ctx, r)
 	case remoting.Pull, remoting.LitePull:
 		return c.pull(ctx, r)
 	case remoting.QueryOffset:
@@ -232,17 +245,6 @@ func (c *conn) handle(ctx context.Context, r *request) (*remoting.Frame, error) 
 		return nil, c.commitOffset(ctx, r)
 	case remoting.OffsetForTime, remoting.MinOffset, remoting.MaxOffset:
 		return c.findOffset(ctx, r)
-	case remoting.Heartbeat:
-		return nil, c.heartbeat(ctx, r)
-	case remoting.Unregister:
-		c.unregister(r)
-		return nil, nil
-	case remoting.ListMembers:
-		return c.listMembers(r)
-	case remoting.Lock, remoting.Unlock:
-		return c.lock(r)
-	case remoting.CheckFilter:
-		return nil, checkFilter(r)
 	}
 	return nil, unsupported(r.Code)
 }

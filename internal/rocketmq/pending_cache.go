@@ -59,9 +59,9 @@ func (c *cache) message(e *entry) remoting.Message {
 }
 
 // plan returns the entries to read so that the cache has those that are needed, and makes room for them. If it misses
-// several, a backlog is likely, so it adds the upcoming ones up to readAheadBytes. They are grouped into runs, each of which
+// several, a backlog is likely, so it adds the upcoming ones up to maxBytes. They are grouped into runs, each of which
 // lies close together in the log.
-func (c *cache) plan(needed []*entry, upcoming iter.Seq[*entry]) (runs [][]*entry) {
+func (c *cache) plan(needed []*entry, upcoming iter.Seq[*entry], maxBytes int) (runs [][]*entry) {
 	var missing []*entry
 	wanted, wantedBytes, missingBytes := map[*entry]bool{}, 0, 0
 	want := func(e *entry) {
@@ -77,7 +77,7 @@ func (c *cache) plan(needed []*entry, upcoming iter.Seq[*entry]) (runs [][]*entr
 	}
 	if len(missing) > 1 {
 		for e := range upcoming {
-			if wantedBytes+e.size > readAheadBytes {
+			if wantedBytes+e.size > maxBytes {
 				break
 			}
 			want(e)

@@ -66,7 +66,7 @@ func TestCache_PlansFewReadsAndStaysWithinItsLimit(t *testing.T) {
 	}
 	c, loads := cache{records: map[*entry][]byte{}}, 0
 	for ; len(entries) > 0; entries = entries[128:] {
-		runs := c.plan(entries[:128], slices.Values(entries[128:]))
+		runs := c.plan(entries[:128], slices.Values(entries[128:]), readAheadBytes)
 		loads += min(len(runs), 1)
 		for _, e := range slices.Concat(runs...) {
 			c.records[e], c.bytes = []byte{}, c.bytes+size
@@ -77,5 +77,5 @@ func TestCache_PlansFewReadsAndStaysWithinItsLimit(t *testing.T) {
 	require.Equal(t, 3*maxCacheBytes/readAheadBytes, loads)
 
 	a, b, far := &entry{offset: 1, size: 100}, &entry{offset: 90, size: 100}, &entry{offset: 900, size: 100}
-	require.Equal(t, [][]*entry{{a, b}, {far}}, c.plan([]*entry{far, b}, slices.Values([]*entry{a, b})))
+	require.Equal(t, [][]*entry{{a, b}, {far}}, c.plan([]*entry{far, b}, slices.Values([]*entry{a, b}), readAheadBytes))
 }

@@ -42,3 +42,8 @@ func sharedGroup(group string) error {
 }
 
 func forbidden(what, why string) error { return &rejection{remoting.NoPermission, what, why} }
+
+func noQueue(q queue, queues int) error {
+	why := fmt.Sprintf("the topic has the queues 0 to %d", queues-1)
+	return &rejection{remoting.SystemError, fmt.Sprintf("queue %d of RocketMQ topic %s", q.id, q.topic), why}
+}

@@ -25,17 +25,8 @@ const (
 	checksPerTurn = 128
 )
 
-// load makes the cache have the messages of the needed entries. It may also read those that follow them, and those that
-// are due soon. What it has read stays in the cache if it fails, so repeated attempts make progress.
-func (s *scheduler) load(ctx context.Context, needed []*entry, following iter.Seq[*entry]) error {
-	runs := s.index.cache.plan(needed, func(yield func(*entry) bool) {
-		for e := range following {
-			if !yield(e) {
-				return
-			}
-		}
-		dueBy(s.index.byDue, time.Now().Add(readAheadTime))(yield)
-	})
+// load reads the runs of a plan into the cache. What it has read stays there if it fails, so repeated attempts make progress.
+func (s *scheduler) load(ctx context.Context, runs [][]*entry) error {
 	var (
 		readers sync.WaitGroup
 		mu      sync.Mutex // guards the index, runs and failure
@@ -102,7 +93,7 @@ func (s *scheduler) checkBack(ctx context.Context, group string) (more bool) {
 		}
 	}
 	entries = entries[:firstTransaction(entries, maxNoticeBytes)]
-	if err := s.load(ctx, entries, all); err != nil {
+	if err := s.load(ctx, s.index.cache.plan(entries, all, readAheadBytes/len(s.index.toAsk))); err != nil {
 		s.fail(ctx, err)
 		return true
 	}
@@ -125,17 +116,21 @@ func (s *scheduler) checkBack(ctx context.Context, group string) (more bool) {
 	return more
 }
 
-// releaseAll releases entries with the same destination, in order, until a transaction fails or turnTime has passed.
+// releaseAll releases entries with the same destination, in order, until a transaction fails. After turnTime it stops
+// at the first message that is not in the cache, but no earlier: a load for another destination might displace the rest.
 func (s *scheduler) releaseAll(ctx context.Context, entries []*entry) {
 	if s.producer == nil {
 		s.synchronize(ctx)
 	}
 	entries = slices.DeleteFunc(entries, func(e *entry) bool { return !s.index.contains(e) })
-	for began := time.Now(); len(entries) > 0 && ctx.Err() == nil && time.Since(began) < turnTime; {
+	for began := time.Now(); len(entries) > 0 && ctx.Err() == nil; {
 		n := firstTransaction(entries, s.stepBytes)
+		if time.Since(began) >= turnTime && slices.ContainsFunc(entries[:n], func(e *entry) bool { return !s.index.cache.has(e) }) {
+			return
+		}
 		var err error
 		if entries[0].state != rolledBack {
-			err = s.load(ctx, entries[:n], slices.Values(entries[n:]))
+			err = s.load(ctx, s.index.cache.plan(entries[:n], s.upcoming(entries[n:]), readAheadBytes))
 		}
 		if err == nil {
 			err = s.release(ctx, entries[:n])
@@ -154,6 +149,15 @@ func (s *scheduler) releaseAll(ctx context.Context, entries []*entry) {
 		}
 		s.fail(ctx, err)
 		return
+	}
+}
+
+// upcoming returns the given entries, and then all that are due soon.
+func (s *scheduler) upcoming(first []*entry) iter.Seq[*entry] {
+	return func(yield func(*entry) bool) {
+		if !slices.ContainsFunc(first, func(e *entry) bool { return !yield(e) }) {
+			dueBy(s.index.byDue, time.Now().Add(readAheadTime))(yield)
+		}
 	}
 }
 

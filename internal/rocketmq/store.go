@@ -214,8 +214,7 @@ func (s *store) queue(ctx context.Context, q queue) (*topicInfo, error) {
 		info, err = s.refresh(ctx, q.topic)
 	}
 	if err == nil && (q.id < 0 || int(q.id) >= len(info.leaders)) {
-		why := fmt.Sprintf("the topic has the queues 0 to %d", len(info.leaders)-1)
-		return nil, &rejection{remoting.SystemError, fmt.Sprintf("queue %d of RocketMQ topic %s", q.id, q.topic), why}
+		return nil, noQueue(q, len(info.leaders))
 	}
 	return info, err
 }

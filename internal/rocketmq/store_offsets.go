@@ -90,6 +90,8 @@ func (o *offsets) write(group string, g *groupCommits) {
 func (o *offsets) send(ctx context.Context, group string, offsets map[queue]int64) error {
 	req := kmsg.NewPtrOffsetCommitRequest()
 	req.Group = group
+	reading, cancel := context.WithTimeout(ctx, brokerTimeout/2) // a queue without a leader must not hold up the commit
+	defer cancel()
 	for _, q := range slices.SortedFunc(maps.Keys(offsets), func(a, b queue) int {
 		return cmp.Or(cmp.Compare(a.topic, b.topic), cmp.Compare(a.id, b.id))
 	}) {
@@ -103,7 +105,7 @@ func (o *offsets) send(ctx context.Context, group string, offsets map[queue]int6
 			req.Topics = append(req.Topics, kmsg.OffsetCommitRequestTopic{Topic: kafkaName(q.topic), TopicID: info.id})
 		}
 		p := kmsg.NewOffsetCommitRequestTopicPartition()
-		p.Partition, p.Offset = q.id, o.store.pastMarkers(ctx, q, offsets[q])
+		p.Partition, p.Offset = q.id, o.store.pastMarkers(reading, q, offsets[q])
 		t := &req.Topics[len(req.Topics)-1]
 		t.Partitions = append(t.Partitions, p)
 	}

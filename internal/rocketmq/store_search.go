@@ -216,11 +216,9 @@ func (s *store) firstMessage(ctx context.Context, places []position, physical in
 // follow, so that Kafka's tools show no lag either. It reads the queue again, because the known tail may be out of date.
 func (s *store) pastMarkers(ctx context.Context, q queue, offset int64) int64 {
 	t := s.knownTail(q)
-	if t.end != offset || t.limit <= offset {
+	if t.end != offset || t.limit <= offset || ctx.Err() != nil {
 		return offset
 	}
-	ctx, cancel := context.WithTimeout(ctx, 5*retryBackoff)
-	defer cancel()
 	if f, err := s.fetch(ctx, q, offset, 16<<10, 0); err == nil && len(f.records) == 0 {
 		return max(f.next, offset)
 	}

@@ -24,6 +24,8 @@ func TestAdmin_SettingsOutlastGatewayAndLeaderOfASecuredCluster(t *testing.T) {
 		cl, orders := connect(t, c), fields{"topic": "orders"}
 		cl.send("orders", "first", nil)
 		cl.must(remoting.CreateTopic, fields{"topic": "orders", "writeQueueNums": "8"}, "")
+		cl.must(remoting.CreateTopic, fields{"topic": "orders", "writeQueueNums": "2"}, "")
+		require.Contains(t, cl.call(remoting.Send, fields{"topic": "orders", "queueId": "2"}, "x").Remark, "queues 0 to 1")
 		cl.must(remoting.CreateTopic, fields{"topic": "orders", "writeQueueNums": "2", "readQueueNums": "3", "perm": "4"}, "")
 		cl.must(remoting.UpdateGroup, nil, `{"groupName":"closed","consumeEnable":false}`)
 		cl.must(remoting.UpdateGroup, nil, `{"groupName":"billing","retryMaxTimes":0}`)

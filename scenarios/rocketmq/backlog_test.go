@@ -78,3 +78,17 @@ func TestBacklog_CheckBacksInRandomOrder(t *testing.T) {
 		require.Less(t, time.Since(began), 1500*time.Millisecond)
 	})
 }
+
+// The network is too slow for a transaction of the usual size, so the gateway has to make smaller ones.
+func TestBacklog_OnASlowNetwork(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		const count = 200
+		due := fmt.Sprint(time.Now().Add(time.Second).UnixMilli())
+		connect(t, c).sendMany(count, func(int) (string, properties) { return strings.Repeat("x", 2000), properties{"TIMER_DELIVER_MS": due} })
+		time.Sleep(time.Second / 2)
+		slow := c.Net().Bandwidth([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.AllNodes}, 50_000)
+		time.Sleep(40 * time.Second)
+		slow.Heal()
+		require.Equal(t, count, len(connect(t, c).readAll("orders", 0)))
+	})
+}

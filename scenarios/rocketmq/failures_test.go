@@ -164,3 +164,14 @@ func TestDataDir_KeepsMessagesOffsetsAndWaitingMessages(t *testing.T) {
 		require.ElementsMatch(t, []string{"released", "half", "delayed"}, cl.readAll("orders", 10*time.Second))
 	})
 }
+
+func TestMembers_ReturnToANewGatewayWhileTheBrokersAreDown(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		for _, b := range c.Brokers() {
+			require.NoError(t, b.Kill())
+		}
+		cl := restartGateway(t, c)
+		cl.joinProducers()
+		require.Contains(t, cl.call(remoting.Send, sendFields("orders", nil), "x").Remark, "__rocketmq_settings")
+	})
+}
