@@ -52,6 +52,8 @@
 //   - With SASL and ACLs (Plan.WithSecurity), while users and rights change, a client with a password or a right is never
 //     refused for lack of it, and the coordinator never acts for a client without the right. As in Kafka, a broker may
 //     decide from stale users and ACLs, but none older than its process, and not for a request that it forwards.
+//   - With the RocketMQ gateway (Plan.WithRocketMQ), which is also killed, its consumer group processes every acknowledged
+//     message, after delays, check-backs and retries. No message is stored twice, comes early, or comes despite a rollback.
 //
 // # What may be lost
 //

@@ -41,6 +41,7 @@ type Plan struct {
 
 	shares   *shares   // nil: there is no share group
 	security *security // nil: the cluster is open
+	rocketMQ *rocketMQ // nil: there is no RocketMQ gateway
 }
 
 // A Topic is written to by all producers, or by transactional programs.
@@ -158,6 +159,9 @@ func (p Plan) options() []brokersim.Option {
 			millisConfig("replica.lag.time.max.ms", p.Lag), millisConfig("replica.fetch.wait.max.ms", p.FetchWait), "auto.create.topics.enable=false",
 			millisConfig("log.cleaner.backoff.ms", p.CleanEvery), millisConfig("log.retention.check.interval.ms", p.ForgetEvery)),
 	}
+	if p.rocketMQ != nil {
+		opts = append(opts, p.rocketMQ.options()...)
+	}
 	if p.Transactions != nil {
 		opts = append(opts, p.Transactions.options()...)
 	}
@@ -256,6 +260,9 @@ func (p Plan) String() string {
 	}
 	if p.Transactions != nil {
 		fmt.Fprintf(&b, "  transactions %+v\n", *p.Transactions)
+	}
+	if p.rocketMQ != nil {
+		fmt.Fprintf(&b, "  RocketMQ %+v\n", *p.rocketMQ)
 	}
 	if p.security != nil {
 		fmt.Fprintf(&b, "  security %+v\n", *p.security)

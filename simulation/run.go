@@ -161,6 +161,7 @@ func (r *run) simulate() {
 	finishTransactions := r.startTransactions(ctx)
 	finishShareGroup := r.startShareGroup(ctx)
 	finishSecurity := r.startSecurity(ctx)
+	finishRocketMQ := r.startRocketMQ(ctx)
 	if r.plan.Guest {
 		producers.Go(func() { r.recreateRepeatedly(ctx) })
 	}
@@ -173,6 +174,7 @@ func (r *run) simulate() {
 	r.heal()
 	r.waitUntil(brokersim.FullISR())
 	finishTransactions()
+	finishRocketMQ()
 	producers.Wait()
 	r.waitUntil(replicasCaughtUp())
 	r.finish()

@@ -28,7 +28,7 @@ const (
 
 // enabledFaults returns the faults that Plan.Faults names.
 func (p Plan) enabledFaults() []fault {
-	return slices.DeleteFunc(slices.Concat(generalFaults, groupFaults, transactionFaults, securityFaults), func(f fault) bool { return !slices.Contains(p.Faults, f.name) })
+	return slices.DeleteFunc(slices.Concat(generalFaults, groupFaults, transactionFaults, securityFaults, rocketMQFaults), func(f fault) bool { return !slices.Contains(p.Faults, f.name) })
 }
 
 // allowedFaults returns the faults that a schedule for the plan may have. The plan's checks may rely on the absence of others.

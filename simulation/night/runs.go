@@ -22,7 +22,7 @@ func (r run) command() string {
 }
 
 // tests are run in rotation. Their count is prime, so that no test gets only seeds with a common property, such as even ones.
-var tests = []string{"TestSimulation", "TestGroups", "TestTransactions", "TestMoves", "TestConsumerGroups", "TestShareGroups", "TestSecurity"}
+var tests = []string{"TestSimulation", "TestGroups", "TestTransactions", "TestMoves", "TestConsumerGroups", "TestShareGroups", "TestSecurity", "TestRocketMQ"}
 
 func runsInRotation(first, seeds uint64) iter.Seq[run] {
 	return func(yield func(run) bool) {
