@@ -1,4 +1,5 @@
 import java.io.ByteArrayOutputStream;
+import java.io.File;
 import java.io.PrintStream;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -110,6 +111,8 @@ public class Admin {
 
     static void expect(String command, String pattern) {
         String printed = mqadmin(command);
+        // A query writes each body to a file in a fixed directory.
+        Pattern.compile("Message Body Path: +(\\S+)").matcher(printed).results().forEach(path -> new File(path.group(1)).delete());
         if (!Pattern.compile(pattern).matcher(printed).find() || printed.contains("Exception")) {
             throw new AssertionError(command + " does not print " + pattern + " without an error:\n" + printed);
         }

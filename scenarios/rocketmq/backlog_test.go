@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/internal/dev/testmain"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
@@ -88,7 +89,8 @@ func TestBacklog_OnASlowNetwork(t *testing.T) {
 		time.Sleep(time.Second / 2)
 		slow := c.Net().Bandwidth([]brokersim.End{brokersim.Clients}, []brokersim.End{brokersim.AllNodes}, 50_000)
 		time.Sleep(40 * time.Second)
+		require.NoError(t, c.RocketMQ().Kill())
 		slow.Heal()
-		require.Equal(t, count, len(connect(t, c).readAll("orders", 0)))
+		require.Equal(t, count, len(franz.ReadAll(t, c, "orders")))
 	})
 }
