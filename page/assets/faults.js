@@ -83,11 +83,12 @@ function drawLinkFaults(view) {
  * Draws a session timeout that is running out, as a ring that fills. Its words are below the ring, or beside it if a name is given.
  * @param {View} view  @param {string} node  @param {number} x  @param {number} y  @param {string} [name]
  */
-function drawTimeout({state, ms}, node, x, y, name) {
+function drawTimeout({state, ms, taken}, node, x, y, name) {
   const silence = state.silent?.[node]
   if (!silence || asking) return undefined // the ring would answer the question
   const silent = silence.over ? silence.limit : Math.min(silence.limit, Math.max(0, ms - silence.since)), r = name ? 8 : 15
   const words = `${(silent / 1000).toFixed(1)} of ${formatDuration(silence.limit)}`
+  taken.push([x, y - 6], [x, y + 20], [x, y + 40])
   return shape('g', {class: 'timeout', 'data-node': node}, shape('circle', {cx: x, cy: y, r, class: 'ring'}),
     shape('circle', {cx: x, cy: y, r, class: 'ring spent', pathLength: 1, transform: `rotate(-90 ${x} ${y})`, style: `stroke-dashoffset:${1 - silent / silence.limit}`}),
     name ? fitted(x + 16, y + 4, 'b r', `${name}: no heartbeat for ${words}`, narrowWidth - x - 16) : [label(x, y + 31, 'c r s', 'no heartbeat'), label(x, y + 45, 'c b r s', words)])

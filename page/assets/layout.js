@@ -26,6 +26,7 @@ function fitStage() {
  * @property {RecordID | undefined} anchor  a record that must be in view
  * @property {Message[]} messages
  * @property {string | undefined} chosen  the broker that the toolbar acts on
+ * @property {[number, number][]} taken  places at which the label of a message would hide something
  * @property {Card[]} cards  of the brokers
  * @property {number} hiddenBrokers  how many have no card
  * @property {Map<string, number>} producerY  the middle of each producer's card

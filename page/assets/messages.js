@@ -98,8 +98,7 @@ function drawPill(x, y, text, colour) {
 
 /** Draws the messages as labelled arrows. Each travels once, in the recorded order. @param {View} view */
 function drawMessages(view) {
-  /** @type {[number, number][]} */
-  const labels = []
+  const labels = [...view.taken]
   const drawn = view.messages.map((m, i) => {
     const found = m.kind in messageLooks && routeOf(view, m)
     if (!found) return []

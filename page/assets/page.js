@@ -51,7 +51,7 @@ function currentView() {
   if (!run.state.brokers[chosenBroker ?? '']) chosenBroker = Object.keys(run.state.brokers)[0]
   return {
     run, state: run.state, line, ms, focus, anchor, picked: anchor ?? newestRecord(focus), chosen: isLive() ? chosenBroker : undefined,
-    messages: (current ? newestMessages(run) : line)?.messages ?? [], producerY: new Map(), consumerY: new Map(), ...placeBrokers(run, focus),
+    messages: (current ? newestMessages(run) : line)?.messages ?? [], taken: [], producerY: new Map(), consumerY: new Map(), ...placeBrokers(run, focus),
   }
 }
 

@@ -74,7 +74,7 @@ function drawEvents(run) {
   const causes = new Map()
   for (const index of run.narrated.slice(Math.max(0, count - 300), count)) {
     const {kind = '', cause} = run.lines[index]
-    if (kind.startsWith('story.') || kind.startsWith('message.') && kind !== 'message.commit' && !cause) continue
+    if (kind.startsWith('story.') || kind.startsWith('message.') && (kind !== 'message.commit' || isLive()) && !cause) continue
     const root = run.rootOf(index), effects = causes.get(root) ?? []
     if (index !== root) effects.push(index)
     causes.delete(root)
