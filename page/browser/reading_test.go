@@ -11,7 +11,7 @@ import (
 	"github.com/brokersim/brokersim"
 )
 
-var phone = screen{"phone", 390, 844, 12}
+var handheld = screen{"phone", 390, 844, 12}
 
 // Each step of a live failover stays for its reading time beside its own state. A summary follows, and stays.
 func TestALiveFailoverIsReplayedAndSummedUp(t *testing.T) {
@@ -66,9 +66,9 @@ func TestPredict_WorksWithARemoteAndCountsAnswers(t *testing.T) {
 }
 
 func TestAFailoverCanBeReadOnAPhone(t *testing.T) {
-	p := file(t, demoPage(t, "failover"), phone)
+	p := file(t, demoPage(t, "failover"), handheld)
 	require.Empty(t, evaluate[[]string](p, illegible+";run.steps.flatMap(i => { go(i); return illegible(12) })"))
-	require.Equal(t, phone.width, evaluate[int64](p, "document.documentElement.scrollWidth"))
+	require.Equal(t, handheld.width, evaluate[int64](p, "document.documentElement.scrollWidth"))
 	require.GreaterOrEqual(t, evaluate[float64](p, "document.getElementById('next').getBoundingClientRect().height"), 40.0)
 }
 
