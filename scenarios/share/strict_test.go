@@ -1,14 +1,18 @@
 package share
 
 import (
+	"context"
 	"fmt"
+	"sync"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -128,4 +132,38 @@ func TestANewSessionTakesThePlaceOfOneThatIsClosing(t *testing.T) {
 		ann.crash()
 		s.Empty(result())
 	}, brokersim.BrokerConfig("group.share.max.share.sessions=1"))
+}
+
+// The worker acquires the transaction markers too, and the group is drained only if it acknowledges them as gaps.
+func TestStrict_FranzGoReadsTransactionsWhileBrokersRestart(t *testing.T) {
+	clustertest.NeedVirtualClients(t)
+	runScenario(t, func(s *scenario) {
+		s.configure("share.isolation.level=read_committed")
+		var worker sync.WaitGroup
+		seen := map[string]bool{}
+		ctx, stop := context.WithCancel(s.t.Context())
+		defer worker.Wait()
+		defer stop()
+		cl := clustertest.Client(s.t, s.c, kgo.ShareGroup(group), kgo.ConsumeTopics("jobs"))
+		worker.Go(func() {
+			for ctx.Err() == nil {
+				cl.PollFetches(ctx).EachRecord(func(r *kgo.Record) { seen[string(r.Value)] = true })
+			}
+		})
+		producer := clustertest.Client(s.t, s.c, kgo.TransactionalID("loader"), kgo.DefaultProduceTopic("jobs"))
+		for round, broker := range []int32{2, 1} {
+			for _, end := range []kgo.TransactionEndTry{kgo.TryAbort, kgo.TryCommit} {
+				s.NoError(producer.BeginTransaction())
+				s.NoError(producer.ProduceSync(ctx, kgo.StringRecord(fmt.Sprint(round, end))).FirstErr())
+				s.NoError(producer.EndTransaction(ctx, end))
+			}
+			s.NoError(s.c.Broker(broker).Stop())
+			s.NoError(s.c.Broker(broker).Start())
+			s.c.Must(brokersim.FullISR())
+		}
+		s.c.Must(brokersim.ShareStartOffset(group, "jobs", 0, 8))
+		stop()
+		worker.Wait()
+		s.Equal(map[string]bool{"0 true": true, "1 true": true}, seen)
+	}, brokersim.Strict(), brokersim.BrokerConfig("transaction.state.log.num.partitions=1"))
 }
