@@ -78,14 +78,14 @@ func solveTasks(t *testing.T, dir string) {
 		{"acks", []string{"Crash broker 2", "crashed not in ISR", "Crash broker 3", "not in ISR.*not in ISR", "Send with acks=all", "refused", "Send with acks=1", "C ✓"}},
 		{"stale-leader", []string{"Cut off broker 1", "stale leader", "Send with acks=1", "lost", "Repair the network", "ISR: 1, 2, 3"}},
 		{"unclean", []string{"Crash broker 2", "ISR: 1 unclean", "Send with acks=all", "B ✓", "Crash broker 1", "offline", "Start broker 2", "lost"}},
-		{"consumers", []string{"Ann reads a record", "not processed A", "Ann saves her position", "committed offset", "Crash Ann", "crashed"}},
+		{"consumers", []string{"Ann reads a record", "not processed: A", "Ann saves her position", "committed offset", "Crash Ann", "crashed"}},
 	} {
 		p.goToStep(task.lesson + "/task")
 		p.waitFor(".picture", "Broker 1|Partition 0")
 		p.requireReadable(projector, task.lesson+"-1")
 		for move := range slices.Chunk(task.moves, 2) {
 			require.Empty(t, p.text("#feedback"), "before %q", move[0])
-			evaluate[bool](p, fmt.Sprintf("[...document.querySelectorAll('.buttons button')].find(b => b.textContent === %q).click(), true", move[0]))
+			evaluate[bool](p, fmt.Sprintf("[...document.querySelectorAll('.buttons button')].find(b => b.textContent === keepNumbers(%q)).click(), true", move[0]))
 			p.waitFor(".picture", move[1])
 		}
 		p.waitFor("#feedback", "^Done")

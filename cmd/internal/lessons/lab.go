@@ -25,12 +25,15 @@ type progress struct {
 }
 
 // Respond handles a request of assets/task.js, and returns the task's progress as JSON. The request "start" takes
-// the id of a lesson, "press" takes the label of a button, and "state" takes nothing.
+// the id of a lesson, "press" takes the label of a button, and "state" and "stop" take nothing.
 func (l *Lab) Respond(ctx context.Context, request, argument string) ([]byte, error) {
 	var err error
 	switch {
 	case request == "start":
 		err = l.start(ctx, argument)
+	case request == "stop":
+		l.Close()
+		return []byte("null"), nil
 	case l.task == nil:
 		err = errors.New("no task is running; start one")
 	case request == "press":

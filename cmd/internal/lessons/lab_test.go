@@ -60,6 +60,7 @@ func TestLab_ExplainsWrongRequests(t *testing.T) {
 			{"state", "", "no task is running"}, {"start", "nine", `there is no lesson "nine"`}, {"start", "failover", ""},
 			{"press", "Explode", `no button "Explode"`}, {"jump", "", `no request "jump"`},
 			{"press", "Crash broker 1", ""}, {"press", "Crash broker 1", "broker 1 is not running"},
+			{"stop", "", ""}, {"press", "Start broker 1", "no task is running"},
 		} {
 			if _, err := lab.Respond(t.Context(), c[0], c[1]); c[2] == "" {
 				require.NoError(t, err)

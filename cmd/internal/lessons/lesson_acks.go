@@ -2,6 +2,8 @@ package lessons
 
 func acksLesson() Lesson {
 	careful, hasty := producer{acks: "all"}, producer{acks: "1"}
+	// The network is repaired only when both followers know the result, or they would still take D from broker 1.
+	failOver := inOrder(crash(1), until("leaders=2 epoch3=1"), repair())
 	cluster := setup{replicas: []int32{1, 2, 3}, hides: []string{"consumer", "committed", "high watermark", "controller", "heartbeat", "epoch"}}
 	return Lesson{ID: "acks", Title: "Acks", About: "When is a message safe?", Task: acksTask(), Summary: []string{
 		"With acks=1, one crash can lose an acknowledged record. (There is also acks=0, which waits for no reply at all.)",
@@ -24,7 +26,7 @@ func acksLesson() Lesson {
 				wrong("It is read from broker 1's disk", "Broker 1 is down, so its disk cannot be read. The new leader goes on with the log that it has."),
 				right("It never gets there", "Only broker 1 had D, and the producer has no reason to send it again.")),
 		},
-		crash(1), until("leader=2"), repair(), settle(),
+		failOver, settle(),
 		screen{
 			Title: "The order is gone",
 			Text:  "D was acknowledged, but the new leader does not have it: D is *lost*. The customer has a confirmation for an order that the warehouse will never see.",
@@ -40,7 +42,7 @@ func acksLesson() Lesson {
 				right("On brokers 2 and 3 as well", "The producer sends D again, to the new leader."),
 				wrong("Nowhere: the partition stops", "Brokers 2 and 3 have every committed record, so one of them can lead and take writes.")),
 		},
-		crash(1), until("leader=2"), repair(),
+		failOver,
 		screen{
 			Title: "Nothing is lost",
 			Text:  "The producer was still waiting, so it sent D again. Broker 2 acknowledged D once the whole ISR, brokers 2 and 3, had it.",

@@ -10,7 +10,7 @@ func staleLeaderLesson() Lesson {
 		producer{acks: "all", via: 1}.write(3), until("hw1=3"), isolate(1),
 		screen{
 			Title: "The leader is cut off",
-			Text:  "This time nothing crashes. A network fault separates broker 1 from the other brokers and the controller. Only its producer can still reach it.",
+			Text:  "We start again, and this time nothing crashes. A network fault separates broker 1 from the other brokers and the controller. Only its producer can still reach it.",
 			facts: "broker1=running isolated1=true leader=1 leaders=1 log1=ABC", timeout: brokerTimeout(),
 		},
 		samePicture{

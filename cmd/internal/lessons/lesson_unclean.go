@@ -15,8 +15,8 @@ func uncleanLesson() Lesson {
 		clean, followerMissesWrites,
 		screen{
 			Title: "One replica misses two records",
-			Text:  "This partition has only two replicas. Broker 2 was shut down after B, and left the ISR. So C and D were acknowledged, with acks=all, on broker 1 alone.",
-			facts: "replicas=12 broker2=stopped isr=1 log1=ABCD log2=AB C=acknowledged D=acknowledged acksD=all",
+			Text:  "This partition has two replicas, and min.insync.replicas=1. Broker 2 was shut down after B, and left the ISR. So C and D were acknowledged, with acks=all, on broker 1 alone.",
+			facts: "replicas=12 minISR=1 broker2=stopped isr=1 log1=ABCD log2=AB C=acknowledged D=acknowledged acksD=all",
 		},
 		leaderCrashes,
 		screen{

@@ -52,6 +52,7 @@ func logTask() *task {
 		Goal: "Make the consumer read fewer records than the leader has.",
 		Hint: "When is a record in the leader's log, but not committed? Read last.",
 		Done: "A replica in the ISR lacked the record, so it was not committed, and the leader held it back.",
+		Note: "A follower leaves the ISR after it has been behind for 30 seconds.",
 		Buttons: []button{
 			{"Send a record", shop.send()}, {"Read all records", readAll()},
 			{"Block copying to broker 2", blockCopying(2)}, {"Repair the network", repair()},
@@ -100,7 +101,7 @@ func staleLeaderTask() *task {
 		Goal: "Lose an acknowledged record without crashing anything. No broker may have it in the end.",
 		Hint: "Which acknowledgement can a stale leader give on its own?",
 		Done: "With acks=1, the stale leader acknowledged a record that only it had. It truncated that record when it returned.",
-		Note: shortSessionNote,
+		Note: "The producer can reach only broker 1. " + shortSessionNote,
 		Buttons: []button{
 			{"Send with acks=all", careful.send()}, {"Send with acks=1", hasty.send()},
 			{"Cut off broker 1", isolate(1)}, {"Repair the network", repair()},

@@ -147,7 +147,7 @@ function drawLegend(scene, boxes) {
   const epochs = state.partitions || !shows.includes('epoch') ? [] : [...new Set(state.replicas.flatMap(r => r.log.map(c => c.epoch)))].sort((a, b) => a - b)
   return div('legend',
     uses('.acknowledged') && span('', span('good', '✓'), 'acknowledged'),
-    uses('.lost') && span('', span('bad', bold('lost')), 'acknowledged, but not on the leader'),
+    uses('.lost') && span('', span('bad', bold('lost:')), 'acknowledged, but not on the leader'),
     uses('.heart') && span('', span('heart', '♥'), 'sends heartbeats'),
     uses('.uncommitted') && part(scene, 'committed', '', span('cell uncommitted'), 'not committed'),
     uses('.mark') && (state.partitions ? part(scene, 'committed offset', 'bookmark', span('mark'), 'committed offset')
@@ -198,9 +198,9 @@ function drawGroup(scene, partitions) {
     div('name', bold(`Partition ${i}`), p.owner !== '' && (part(scene, 'rebalance', '', `given to ${p.owner}`) || `given to ${p.owner}`)),
     drawLog({...scene, shows: scene.shows.filter(term => term !== 'epoch')}, p.log, p.committed, 'committed offset')))
   const consumers = members.map(m => div(`box client member ${m.crashed ? 'down' : ''}`,
-    div('name', bold(m.name), m.crashed && span('bad', m.inGroup ? 'crashed' : 'removed'), 'has processed'),
+    div('name', bold(m.name), m.crashed && span('bad', m.inGroup ? 'crashed' : 'crashed and removed'), 'processed:'),
     div('cells', m.processed ? drawCopies(m.processed, repeated) : 'nothing yet'),
-    m.holds !== '' && [div('name', 'has read, not processed'), div('cells', drawCopies(m.holds))]))
+    m.holds !== '' && [div('name', 'read, but not processed:'), div('cells', drawCopies(m.holds))]))
   /** @type {Arrow[]} */
   const arrows = partitions.flatMap((p, i) => {
     const owner = members.findIndex(m => m.name === p.owner)

@@ -75,6 +75,7 @@ function drawTask(lesson, task, redraw) {
       show(await request('state'))
       await new Promise(resolve => setTimeout(resolve, 200))
     }
+    if (!document.querySelector('.buttons')) await request('stop') // the start of another task has stopped this one already
   }
   follow().catch(error => {
     if (!drawn) picture.replaceChildren()
