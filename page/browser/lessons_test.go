@@ -90,14 +90,15 @@ func TestLessons(t *testing.T) {
 // openCourse opens the course as a student who has not answered anything.
 func openCourse(t *testing.T, address string, s screen) *tab {
 	p := open(t, address, s)
-	evaluate[bool](p, "localStorage.clear(), true")
-	p.do(chromedp.Reload())
+	evaluate[bool](p, "localStorage.clear(), work = loadWork(), draw(), true")
 	return p
 }
 
 func (t *tab) waitForStep(address string) {
 	t.t.Helper()
-	require.NoError(t.t, t.poll(fmt.Sprintf("document.querySelector('main').dataset.address === %q", address)), address)
+	if shown := fmt.Sprintf("document.querySelector('main').dataset.address === %q", address); !evaluate[bool](t, shown) {
+		require.NoError(t.t, t.poll(shown), address)
+	}
 }
 
 func (t *tab) goToStep(address string) {
@@ -153,10 +154,16 @@ func takeCourse(t *testing.T, address string, s screen, knows func(n int) bool) 
 		if strings.HasSuffix(step.Address, "/summary") {
 			lessons++
 		}
-		if s == phone && i < len(steps)-1 {
+		// Real input makes the browser draw several frames, so a script takes its place after the first pages.
+		switch {
+		case s == phone && i < 3:
 			p.click("#next")
-		} else {
+		case s == phone:
+			evaluate[bool](p, "document.getElementById('next').click(), true")
+		case i < 3:
 			p.press(kb.PageDown)
+		default:
+			evaluate[bool](p, "dispatchEvent(new KeyboardEvent('keydown', {key: 'PageDown'}))")
 		}
 	}
 	require.Equal(t, 6, lessons)
