@@ -5,7 +5,8 @@
 set -euo pipefail
 cd "$(dirname "$0")"
 ROCKETMQ_CLASSPATH=$(../kafka/classpath.sh server.xml)
-export ROCKETMQ_CLASSPATH
+ROCKETMQ_TOOLS_CLASSPATH=$(../kafka/classpath.sh tools.xml)
+export ROCKETMQ_CLASSPATH ROCKETMQ_TOOLS_CLASSPATH
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 go test -c -o "$dir/test" .

@@ -40,7 +40,9 @@ func TestRealRocketMQ_Go(t *testing.T) { testFeatures(t, startRocketMQ(t)) }
 
 func TestRealRocketMQ_Java(t *testing.T) { testJavaFeatures(t, startRocketMQ(t), serverJars(t)) }
 
-func TestRealRocketMQ_Admin(t *testing.T) { runJava(t, serverJars(t), "Admin.java", startRocketMQ(t)) }
+func TestRealRocketMQ_Admin(t *testing.T) {
+	runJava(t, os.Getenv("ROCKETMQ_TOOLS_CLASSPATH"), "Admin.java", startRocketMQ(t))
+}
 
 func TestRealRocketMQ_Speed(t *testing.T) {
 	serverJars(t)

@@ -66,10 +66,13 @@ func TestBacklog_CheckBacksInRandomOrder(t *testing.T) {
 		const count = 800
 		cl := connect(t, c)
 		cl.sendMany(count, func(i int) (string, properties) {
-			return strings.Repeat("x", 300), properties{"TRAN_MSG": "true", "PGROUP": "shop", "CHECK_IMMUNITY_TIME_IN_SECONDS": fmt.Sprint(i % 2)}
+			return strings.Repeat("x", 300), properties{"TRAN_MSG": "true", "PGROUP": "shop", "CHECK_IMMUNITY_TIME_IN_SECONDS": fmt.Sprint(1 + i%25)}
 		})
+		require.NoError(t, c.RocketMQ().Kill())
+		time.Sleep(25 * time.Second)
 		slowBrokers(c, 10*time.Millisecond)
-		time.Sleep(time.Second)
+		require.NoError(t, c.RocketMQ().Start())
+		cl = connect(t, c)
 		began, asked := time.Now(), map[string]bool{}
 		cl.joinProducers()
 		for range count {
