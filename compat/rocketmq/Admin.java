@@ -31,6 +31,7 @@ public class Admin {
     }
 
     static void run() throws Exception {
+        eventually("clusterList", "broker-a"); // on a busy machine, the first connection of a JVM may exceed the timeout
         expect("updateTopic -t TestTopic -c DefaultCluster", "create topic to \\S+ success");
         expect("updateTopic -t Ordered -c DefaultCluster -o true -a +message.type=FIFO", "set cluster orderConf");
         expect("updateSubGroup -g billing -c DefaultCluster", "create subscription group to \\S+ success");
