@@ -18,7 +18,7 @@ func TestEveryOrderIsProcessedDespiteCrashes(t *testing.T) {
 		", which is the group coordinator",
 		"is fenced",
 		"loaded 1 group, ",
-		"which manages the group's membership",
+		"which keeps track of the group's members; in Kafka, a broker does that",
 		"is active",
 	} {
 		require.Contains(t, out.String(), line)
