@@ -1,4 +1,4 @@
-package workqueue
+package examples
 
 import (
 	"bytes"
@@ -8,14 +8,15 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/examples/work-queue/workqueue"
 	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
-func TestEveryJobIsDoneOrADeadLetter(t *testing.T) {
+func TestWorkQueue_EveryJobIsDoneOrADeadLetter(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
 	brokertest.Virtual(t, func(t *testing.T) {
 		var out bytes.Buffer
-		outcome, err := Run(t.Context(), &out, brokersim.InMemoryClients())
+		outcome, err := workqueue.Run(t.Context(), &out, brokersim.InMemoryClients())
 		require.NoError(t, err, out.String())
 		require.Regexp(t, `^verdict: jobs=124 done=123 twice=[1-9] dead-letters=1 lost=0$`, outcome.String(), out.String())
 		require.True(t, outcome.OK())

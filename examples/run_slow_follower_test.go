@@ -1,4 +1,4 @@
-package slowfollower
+package examples
 
 import (
 	"bytes"
@@ -8,12 +8,13 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/examples/slow-follower/slowfollower"
 )
 
-func TestTheWatermarkWaitsAndTheISRShrinksAndGrows(t *testing.T) {
+func TestSlowFollower_TheWatermarkWaitsAndTheISRShrinksAndGrows(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		var out bytes.Buffer
-		verdict, err := Run(t.Context(), &out, brokersim.InMemoryClients())
+		verdict, err := slowfollower.Run(t.Context(), &out, brokersim.InMemoryClients())
 		require.NoError(t, err, out.String())
 		require.Equal(t, "verdict: acked=100 read=100 lost=0 duplicates=0", verdict.String(), out.String())
 		for _, line := range []string{

@@ -1,15 +1,17 @@
-package orders
+package examples
 
 import (
 	"bytes"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim/examples/orders/orders"
 )
 
-func TestEveryOrderIsProcessedDespiteCrashes(t *testing.T) {
+func TestOrders_EveryOrderIsProcessedDespiteCrashes(t *testing.T) {
 	var out bytes.Buffer
-	verdict, err := Run(t.Context(), &out)
+	verdict, err := orders.Run(t.Context(), &out)
 	require.NoError(t, err, out.String())
 	require.Regexp(t, `^verdict: orders=1600 processed=1600 twice=[1-9]\d* lost=0$`, verdict.String(), out.String())
 	require.True(t, verdict.OK())

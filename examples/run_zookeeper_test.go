@@ -1,4 +1,4 @@
-package watcher
+package examples
 
 import (
 	"bytes"
@@ -8,12 +8,13 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/examples/zookeeper/watcher"
 )
 
-func TestWatchesReportTheFailover(t *testing.T) {
+func TestZooKeeper_WatchesReportTheFailover(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		var out bytes.Buffer
-		verdict, err := Run(t.Context(), &out, brokersim.InMemoryClients())
+		verdict, err := watcher.Run(t.Context(), &out, brokersim.InMemoryClients())
 		require.NoError(t, err, out.String())
 		require.True(t, verdict.OK(), out.String())
 		require.Regexp(t, `(?s)\[1 2 3\].*is killed.*leads, epoch 1.*EventNodeChildrenChanged.*\[\d \d\].*EventNodeDataChanged.*"leader_epoch":1.*ISR grows.*\[1 2 3\]`, out.String())

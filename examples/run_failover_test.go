@@ -1,15 +1,17 @@
-package failover
+package examples
 
 import (
 	"bytes"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"github.com/brokersim/brokersim/examples/failover/failover"
 )
 
-func TestFailoverIsNarratedAndLosesNothing(t *testing.T) {
+func TestFailover_IsNarratedAndLosesNothing(t *testing.T) {
 	var out bytes.Buffer
-	verdict, err := Run(t.Context(), &out)
+	verdict, err := failover.Run(t.Context(), &out)
 	require.NoError(t, err, out.String())
 	require.Regexp(t, `^verdict: acked=1000 read=1000 lost=0 duplicates=0 failover=[0-9.]+m?s$`, verdict.String(), out.String())
 	require.True(t, verdict.OK())

@@ -1,4 +1,4 @@
-package consumergroup
+package examples
 
 import (
 	"bytes"
@@ -9,20 +9,20 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/examples/consumer-group/consumergroup"
 )
 
-func TestEveryPartitionHasOneOwnerAfterEachStep(t *testing.T) {
+func TestConsumerGroup_EveryPartitionHasOneOwnerAfterEachStep(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		var out bytes.Buffer
-		outcome, err := Run(t.Context(), &out, brokersim.InMemoryClients())
+		verdict, err := consumergroup.Run(t.Context(), &out, brokersim.InMemoryClients())
 		require.NoError(t, err, out.String())
-		verdict := outcome.(verdict)
 		// kgo may give up when the group coordinator dies, because it asks randomly chosen
 		// brokers for the new one only three times.
 		require.Regexp(t, "^verdict: steps=11 owned-once=11 quiet=(3 generation-kept=3|2 generation-kept=2) zombies=4 refused=4$", verdict.String(), out.String())
 		before, after, _ := strings.Cut(out.String(), "── the group coordinator is killed")
 		require.NotContains(t, before, "rejoined the group")
-		require.Equal(t, verdict.Quiet == 2, strings.Contains(after, "rejoined the group"), out.String())
+		require.Equal(t, strings.Contains(verdict.String(), "quiet=2"), strings.Contains(after, "rejoined the group"), out.String())
 		require.True(t, verdict.OK())
 		for _, line := range []string{
 			"── ann joins",

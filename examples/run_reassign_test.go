@@ -1,4 +1,4 @@
-package reassign
+package examples
 
 import (
 	"bytes"
@@ -8,12 +8,13 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/examples/reassign/reassign"
 )
 
-func TestTheOldReplicaLeavesAfterTheAddedOneHasJoined(t *testing.T) {
+func TestReassign_TheOldReplicaLeavesAfterTheAddedOneHasJoined(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		var out bytes.Buffer
-		verdict, err := Run(t.Context(), &out, brokersim.InMemoryClients())
+		verdict, err := reassign.Run(t.Context(), &out, brokersim.InMemoryClients())
 		require.NoError(t, err, out.String())
 		require.Equal(t, "verdict: acked=200 read=200 lost=0 duplicates=0", verdict.String(), out.String())
 		for _, line := range []string{

@@ -1,4 +1,4 @@
-package isolatedleader
+package examples
 
 import (
 	"bytes"
@@ -9,16 +9,17 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/examples/isolated-leader/isolatedleader"
 	"github.com/brokersim/brokersim/internal/dev/testmain"
 )
 
 // kgo seeds its random choice of the first broker with the clock, so each start time tests another choice.
-func TestOnlyWhatWasNeverAcknowledgedIsLost(t *testing.T) {
+func TestIsolatedLeader_OnlyWhatWasNeverAcknowledgedIsLost(t *testing.T) {
 	for late := range time.Duration(testmain.Amount(8, 20)) {
 		brokertest.Virtual(t, func(t *testing.T) {
 			time.Sleep(late * time.Second)
 			var out bytes.Buffer
-			verdict, err := Run(t.Context(), &out, brokersim.InMemoryClients())
+			verdict, err := isolatedleader.Run(t.Context(), &out, brokersim.InMemoryClients())
 			require.NoError(t, err, out.String())
 			require.Equal(t, "verdict: acked=200 read=200 lost=0 duplicates=0", verdict.String(), out.String())
 			for _, line := range []string{

@@ -1,4 +1,4 @@
-package unclean
+package examples
 
 import (
 	"bytes"
@@ -8,14 +8,15 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/examples/unclean/unclean"
 )
 
-func TestOnlyAnUncleanElectionLoses(t *testing.T) {
+func TestUnclean_OnlyAnUncleanElectionLoses(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		var out bytes.Buffer
-		outcome, err := Run(t.Context(), &out, brokersim.InMemoryClients())
+		outcome, err := unclean.Run(t.Context(), &out, brokersim.InMemoryClients())
 		require.NoError(t, err, out.String())
-		require.Equal(t, Losses{Clean: 0, Unclean: unreplicated}, outcome, out.String())
+		require.Equal(t, unclean.Losses{Clean: 0, Unclean: 50}, outcome, out.String())
 		require.True(t, outcome.OK())
 		for _, line := range []string{"no eligible leader", "UNCLEAN: acknowledged records may be lost", "log truncated from 50 to "} {
 			require.Contains(t, out.String(), line)
