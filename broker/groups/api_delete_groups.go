@@ -58,6 +58,7 @@ func (g *Groups) deleteGroup(ctx context.Context, id string) error {
 		err = pending.Await(ctx)
 	}
 	if err == nil && g.cfg.DeleteShareState != nil && g.Type(id) == consumergroup.ShareGroup {
+		s.creations.stop(id)
 		err = g.cfg.DeleteShareState(ctx, id)
 	}
 	if err != nil {

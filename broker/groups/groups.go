@@ -54,8 +54,8 @@ type Channel interface {
 // relays the requests of members to the active coordinator, validates their offset commits, and serves
 // the committed offsets. A shard does all of that for one partition in one leader epoch.
 //
-// It uses one goroutine for each shard that is loading and one for each request that it is relaying. Expire and
-// KeepAlive run on their callers' goroutines.
+// It uses one goroutine for each shard that is loading, each request that it is relaying and each share group whose
+// state it is creating. Expire and KeepAlive run on their callers' goroutines.
 type Groups struct {
 	cfg           Config
 	image         func() *metadata.Image

@@ -30,6 +30,8 @@ type shard struct {
 	groups *Groups
 	leases *memberLeases
 
+	creations stateCreations
+
 	cacheMu sync.Mutex                      // a leaf lock
 	cached  map[string]*consumergroup.Cache // by group
 }

@@ -129,6 +129,7 @@ func TestANewSessionTakesThePlaceOfOneThatIsClosing(t *testing.T) {
 		s.Empty(ann.fetch())
 		s.Equal("SHARE_SESSION_LIMIT_REACHED", s.worker("eve").fetch())
 		result := inBackground(func() string { return bob.fetch() })
+		time.Sleep(10 * time.Millisecond) // The broker has now found no room for bob.
 		ann.crash()
 		s.Empty(result())
 	}, brokersim.BrokerConfig("group.share.max.share.sessions=1"))
@@ -166,4 +167,43 @@ func TestStrict_FranzGoReadsTransactionsWhileBrokersRestart(t *testing.T) {
 		worker.Wait()
 		s.Equal(map[string]bool{"0 true": true, "1 true": true}, seen)
 	}, brokersim.Strict(), brokersim.BrokerConfig("transaction.state.log.num.partitions=1"))
+}
+
+// awayFromShareCoordinator makes broker 2 the group coordinator, so that it reaches broker 1 through the network.
+func (s *scenario) awayFromShareCoordinator() {
+	s.NoError(s.c.Reassign(metadata.OffsetsTopic, 0, 2, 3))
+	s.c.Must(brokersim.Reassigned(metadata.OffsetsTopic, 0, 2, 3))
+	s.settle()
+	s.EqualValues(2, s.leader(metadata.OffsetsTopic))
+}
+
+func TestStrict_PartitionsComeAlthoughTheShareCoordinatorIsSlow(t *testing.T) {
+	runScenario(t, func(s *scenario) {
+		s.awayFromShareCoordinator()
+		s.intercept(2, 1, kmsg.ReadShareGroupStateSummary, brokersim.Delay(1500*time.Millisecond))
+		for _, step := range []struct{ id, first, second string }{{"ann", "2 []", "3 [0]"}, {"bob", "5 []", "6 [0]"}} {
+			m := &subscriber{s: s, id: step.id}
+			s.Equal(step.first, m.beat())
+			time.Sleep(5 * time.Second)
+			s.Equal(step.second, m.beat())
+			m.epoch = -1
+			s.Equal("-1 []", m.beat())
+		}
+	}, brokersim.Strict())
+}
+
+func TestAHeartbeatWaitsOnlyBrieflyForTheShareCoordinator(t *testing.T) {
+	for _, c := range []struct {
+		option  brokersim.Option
+		want    string
+		longest time.Duration
+	}{{brokersim.BrokerConfig(), "2 [0]", time.Second}, {brokersim.Strict(), "2 []", 2 * time.Second}} {
+		runScenario(t, func(s *scenario) {
+			s.awayFromShareCoordinator()
+			s.intercept(2, 1, kmsg.ReadShareGroupStateSummary, brokersim.Delay(time.Minute))
+			began := time.Now()
+			s.Equal(c.want, (&subscriber{s: s, id: "ann"}).beat())
+			s.InDelta(c.longest, time.Since(began), float64(250*time.Millisecond))
+		}, c.option)
+	}
 }

@@ -168,7 +168,7 @@ func (c *Client) do(ctx context.Context, keys []Key, request func([]Key) kmsg.Re
 				if ctx.Err() != nil {
 					break
 				}
-				if resp, err := c.peers.Do(broker, request(some), requestTimeout); err == nil {
+				if resp, err := c.peers.Do(broker, request(some), timeoutWithin(ctx)); err == nil {
 					read(resp, func(topic metadata.UUID, partition int32, code int16) {
 						errs[keyOf(group, topic, partition)] = wire.Err(code)
 					})
@@ -185,6 +185,14 @@ func (c *Client) do(ctx context.Context, keys []Key, request func([]Key) kmsg.Re
 	}
 	maps.DeleteFunc(errs, func(_ Key, err error) bool { return err == nil })
 	return errs
+}
+
+// timeoutWithin returns the timeout of one request, which must not outlast the deadline of ctx.
+func timeoutWithin(ctx context.Context) time.Duration {
+	if deadline, ok := ctx.Deadline(); ok {
+		return max(time.Millisecond, min(requestTimeout, time.Until(deadline)))
+	}
+	return requestTimeout
 }
 
 // byCoordinator groups keys by their share coordinator, and omits those that have none at the moment.
