@@ -303,11 +303,15 @@ func onSharePartition(group, topic string, partition int32, check func(SharePart
 
 // GroupStable holds when the group is Stable, has that many members, and the members own every partition of the
 // topics that they subscribe to. Kafka's Stable state alone guarantees less: a group that rebalances cooperatively
-// is briefly Stable before all partitions are assigned.
+// is briefly Stable before all partitions are assigned. With [Strict] it also waits until the group has matched its
+// patterns; with [ACLs], until each has one of its topics.
 func GroupStable(group string, members int) Cond {
 	return onGroup(group, func(s Snapshot, g GroupState) (bool, string) {
 		if g.State != "Stable" || len(g.Members) != members {
 			return false, fmt.Sprintf("group %s to be Stable with %s: it is %s with %d", group, plural(members, "member"), g.State, len(g.Members))
+		}
+		if topic := s.unmatched[group]; topic != "" {
+			return false, fmt.Sprintf("group %s to match a member's pattern with %s: Strict delays that, and ACLs may forbid it", group, topic)
 		}
 		for _, p := range s.Partitions {
 			subscribes := func(m GroupMember) bool { return slices.Contains(m.Subscribed, p.Topic) }

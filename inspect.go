@@ -335,7 +335,39 @@ func (c *Cluster) addGroups(s *Snapshot, im *metadata.Image, committed map[int32
 			g.setOffsets(offsets[id])
 		}
 		s.Groups = append(s.Groups, g)
+		if name := c.unmatchedTopic(im, metas[id]); name != "" {
+			if s.unmatched == nil {
+				s.unmatched = map[string]string{}
+			}
+			s.unmatched[id] = name
+		}
 	}
+}
+
+// unmatchedTopic returns a topic that a strict group has yet to match with a member's pattern, or "". ACLs may keep
+// topics from a pattern, so with an authorizer one matched topic is enough.
+func (c *Cluster) unmatchedTopic(im *metadata.Image, f *consumergroup.Metadata) string {
+	if !c.cfg.strict || f == nil {
+		return ""
+	}
+	secured, seen := c.security != nil && c.security.config.HasAuthorizer(), map[string]bool{"": true}
+	for _, m := range f.Members {
+		if m.ServerSide == nil || seen[m.ServerSide.Regex] {
+			continue
+		}
+		seen[m.ServerSide.Regex] = true
+		re, err := consumergroup.CompileSubscription(m.ServerSide.Regex)
+		subscribed, _ := f.Subscription(m)
+		if err != nil || secured && slices.ContainsFunc(subscribed, re.MatchString) {
+			continue
+		}
+		for t := range im.Topics() {
+			if _, found := slices.BinarySearch(subscribed, t.Name); !found && re.MatchString(t.Name) {
+				return t.Name
+			}
+		}
+	}
+	return ""
 }
 
 func groupState(id string, f *consumergroup.Metadata) GroupState {

@@ -39,6 +39,8 @@ type Snapshot struct {
 	offsetsServed      []bool // for each partition of __consumer_offsets, whether its leader has loaded the offsets
 	transactionsServed []bool // likewise for __transaction_state
 
+	unmatched map[string]string // by group, a topic that a pattern will match; only with Strict
+
 	typoFlag *typoFlag // set by Wait; nil in other snapshots
 }
 

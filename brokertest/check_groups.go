@@ -55,11 +55,14 @@ func assignsAllPartitions(g brokersim.GroupState) bool {
 // staleMetadata is how long the group leader may be unaware of a new topic.
 const staleMetadata = 5 * time.Second
 
-// assignorKnewTopic reports whether the group leader must have known the topic when it assigned the current
-// generation.
+// assignorKnewTopic reports whether the group leader must have known all partitions of the topic when it assigned the
+// current generation.
 func (c *C) assignorKnewTopic(topic, group string, eventSummary eventSummary) bool {
 	if eventSummary.deleted[topic] {
 		return false
+	}
+	if extended, ok := eventSummary.extended[topic]; ok {
+		return extended.Add(staleMetadata).Before(eventSummary.formed[group])
 	}
 	created, ok := eventSummary.created[topic]
 	return !ok || c.initialTopics[topic] || created.Add(staleMetadata).Before(eventSummary.formed[group])

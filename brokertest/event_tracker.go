@@ -24,6 +24,7 @@ type eventTracker struct {
 type eventSummary struct {
 	unclean    map[brokersim.TopicPartition]bool // partitions that have had an unclean election
 	created    map[string]time.Time              // creation time of each topic
+	extended   map[string]time.Time              // when each topic last got more partitions
 	deleted    map[string]bool
 	formed     map[string]time.Time    // when each group's newest generation was formed
 	ended      map[string][]sessionEnd // the ended member sessions of each group
@@ -39,7 +40,7 @@ type sessionEnd struct {
 func newEventTracker() *eventTracker {
 	return &eventTracker{eventSummary: eventSummary{
 		unclean: map[brokersim.TopicPartition]bool{}, created: map[string]time.Time{}, deleted: map[string]bool{},
-		formed: map[string]time.Time{}, ended: map[string][]sessionEnd{},
+		extended: map[string]time.Time{}, formed: map[string]time.Time{}, ended: map[string][]sessionEnd{},
 	}}
 }
 
@@ -50,6 +51,7 @@ func (t *eventTracker) summary() eventSummary {
 	p := t.eventSummary
 	p.unclean, p.created, p.deleted = maps.Clone(p.unclean), maps.Clone(p.created), maps.Clone(p.deleted)
 	p.formed, p.ended, p.violations = maps.Clone(p.formed), maps.Clone(p.ended), slices.Clone(p.violations)
+	p.extended = maps.Clone(p.extended)
 	return p
 }
 
@@ -68,6 +70,8 @@ func (t *eventTracker) record(e brokersim.Event) {
 		}
 	case event.TopicCreated:
 		p.created[e.Topic] = e.Time
+	case event.TopicExtended:
+		p.extended[e.Topic] = e.Time
 	case event.TopicDeleted:
 		p.deleted[e.Topic] = true
 		t.rules.TopicDeleted(e.Topic)

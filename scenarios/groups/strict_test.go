@@ -6,12 +6,15 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 )
 
 // The first FindCoordinator request for a group creates __consumer_offsets. Kafka and Strict reject the request
@@ -104,4 +107,37 @@ func TestTooFewBrokersForGroups(t *testing.T) {
 			})
 		})
 	}
+}
+
+// A strict group stays Stable until it matches its pattern again.
+func TestStrict_GroupStableWaitsForTheTopicsOfAPattern(t *testing.T) {
+	inWorkload(t, func(w *workload) {
+		w.consumer("ann", kgo.ServerSideBalancer(), kgo.ConsumeRegex(), kgo.ConsumeTopics("^orders"))
+		w.c.Must(brokersim.GroupStable("billing", 1))
+		require.Len(w.t, w.group().Members[0].Owns["orders"], 6)
+		w.c.CreateTopic("orders-eu", 1, 3)
+		w.c.Must(brokersim.GroupStable("billing", 1))
+		require.Len(w.t, w.group().Members[0].Owns["orders-eu"], 1)
+	}, brokersim.Strict())
+}
+
+// A strict group stays Stable until a heartbeat finds the new partition, which brokertest must not report.
+func TestStrict_ATestMayEndBeforeAGroupNoticesANewPartition(t *testing.T) {
+	clustertest.NeedVirtualClients(t)
+	brokertest.Virtual(t, func(t *testing.T) {
+		s := &groupScenario{t: t, c: brokertest.Start(t, brokersim.Strict(), brokersim.Topic("orders", 1, 3), brokersim.BrokerConfig("offsets.topic.num.partitions=1"))}
+		admin := kadm.NewClient(clustertest.Client(t, s.c))
+		var home kadm.FindCoordinatorResponses
+		require.NoError(t, retry(func() error {
+			home = admin.FindGroupCoordinators(t.Context(), "billing")
+			return home.Error()
+		}))
+		ann := s.rawMember("ann")
+		require.NoError(t, retry(func() error { return ann.beat(s.c.Broker(home["billing"].NodeID)) }))
+		_, err := admin.CreatePartitions(t.Context(), 1, "orders")
+		require.NoError(t, err)
+		s.c.Must(brokersim.FullISR())
+		g, _ := s.c.Snapshot().Group("billing")
+		require.Equal(t, []any{"Stable", []int32{0}}, []any{g.State, g.Members[0].Owns["orders"]})
+	})
 }
