@@ -1,6 +1,7 @@
 package simulation
 
 import (
+	"slices"
 	"syscall"
 	"testing"
 	"time"
@@ -21,6 +22,19 @@ var (
 // ParseSchedule reads the text of a schedule for the plan.
 func ParseSchedule(plan Plan, text string) (explore.Schedule, error) {
 	return explore.Parse(text, (&run{plan: plan}).faultKinds())
+}
+
+// SometimesStrict returns with, and adds the option Strict for a third of the seeds from 10,000 on. The lower seeds are
+// named in seeds.txt and in the tests of mutants, so their runs must stay the same.
+//
+// With Strict every killed broker leaves the ELR, so the last known leader is elected often. It must have all records.
+func SometimesStrict(with func(Plan) Plan) func(Plan) Plan {
+	return func(p Plan) Plan {
+		if p.strict = p.Seed >= 10_000 && p.Seed%3 == 0; p.strict {
+			p.Synced, p.Faults = true, slices.DeleteFunc(slices.Clone(p.Faults), func(name string) bool { return name == "wipe" || name == "rot" })
+		}
+		return with(p)
+	}
 }
 
 // NoteOwner records that a member of a consumer group knows that it has the partition.

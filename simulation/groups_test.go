@@ -17,5 +17,5 @@ func TestGroups(t *testing.T) {
 // TestConsumerGroups is TestGroups with the protocol of KIP-848, alone and mixed with the classic one.
 func TestConsumerGroups(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	runSeeds(t, (*seeds+2)/3, simulation.Plan.WithConsumerGroups)
+	runSeeds(t, (*seeds+2)/3, simulation.SometimesStrict(simulation.Plan.WithConsumerGroups))
 }

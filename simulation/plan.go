@@ -39,6 +39,7 @@ type Plan struct {
 	// Hasty makes the run fail fast: it ends at the first error, and only that error is meaningful.
 	Hasty bool
 
+	strict   bool      // the cluster has the option Strict
 	shares   *shares   // nil: there is no share group
 	security *security // nil: the cluster is open
 	rocketMQ *rocketMQ // nil: there is no RocketMQ gateway
@@ -159,6 +160,10 @@ func (p Plan) options() []brokersim.Option {
 			millisConfig("replica.lag.time.max.ms", p.Lag), millisConfig("replica.fetch.wait.max.ms", p.FetchWait), "auto.create.topics.enable=false",
 			millisConfig("log.cleaner.backoff.ms", p.CleanEvery), millisConfig("log.retention.check.interval.ms", p.ForgetEvery)),
 	}
+	if p.strict {
+		opts = append(opts, brokersim.Strict(), brokersim.BrokerConfig("group.consumer.min.session.timeout.ms=1", "group.consumer.min.heartbeat.interval.ms=1",
+			"group.share.min.record.lock.duration.ms=1000", "group.share.min.heartbeat.interval.ms=1", "group.share.heartbeat.interval.ms=500"))
+	}
 	if p.rocketMQ != nil {
 		opts = append(opts, p.rocketMQ.options()...)
 	}
@@ -260,6 +265,9 @@ func (p Plan) String() string {
 	}
 	if p.Transactions != nil {
 		fmt.Fprintf(&b, "  transactions %+v\n", *p.Transactions)
+	}
+	if p.strict {
+		b.WriteString("  strict\n")
 	}
 	if p.rocketMQ != nil {
 		fmt.Fprintf(&b, "  RocketMQ %+v\n", *p.rocketMQ)

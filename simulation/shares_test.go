@@ -11,5 +11,5 @@ import (
 // accepted, and once all is healed every record becomes final.
 func TestShareGroups(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	runSeeds(t, (*seeds+5)/6, simulation.Plan.WithShareGroup)
+	runSeeds(t, (*seeds+5)/6, simulation.SometimesStrict(simulation.Plan.WithShareGroup))
 }

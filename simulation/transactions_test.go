@@ -11,5 +11,5 @@ import (
 // input is processed once, and when all is healed no transaction of a dead program blocks a partition.
 func TestTransactions(t *testing.T) {
 	clustertest.NeedVirtualClients(t)
-	runSeeds(t, (*seeds+1)/2, simulation.Plan.WithTransactions)
+	runSeeds(t, (*seeds+1)/2, simulation.SometimesStrict(simulation.Plan.WithTransactions))
 }
