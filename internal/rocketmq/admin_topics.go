@@ -30,7 +30,10 @@ func (c *conn) updateTopic(ctx context.Context, r *request) (*remoting.Frame, er
 	case t.Perm < 0 || t.Perm > 7:
 		return nil, r.malformed("the permission is %d; use 2 for writing, 4 for reading or 6 for both", t.Perm)
 	}
-	info, err := c.g.store.ensure(ctx, topic, queues)
+	info, err := c.g.store.refresh(ctx, topic) // Kafka's tools may have deleted it
+	if errors.Is(err, errNoTopic) {
+		info, err = c.g.store.ensure(ctx, topic, queues)
+	}
 	if err == nil {
 		err = c.g.store.grow(ctx, topic, queues)
 	}

@@ -131,21 +131,27 @@ func (g *Gateway) commit(at groupQueue, offset int64) (*commit, error) {
 }
 
 // followReset returns the response that tells a consumer of a reset, or nil if the consumer is where it should be.
+// That is the committed offset, which Kafka's tools may have changed since the reset, or deleted with its topic.
 func (c *conn) followReset(ctx context.Context, at groupQueue, asked int64) (resp *remoting.Frame, err error) {
 	c.g.mu.Lock()
-	offset, ok := c.g.progress.resets[at]
+	reset, ok := c.g.progress.resets[at]
 	c.g.mu.Unlock()
 	if !ok {
 		return nil, nil
 	}
-	if offset != asked {
-		if resp, err = c.offsetMoved(ctx, at.queue, offset); err != nil {
-			return nil, err
-		}
+	if _, err := c.g.store.refresh(ctx, at.topic); err != nil {
+		return nil, err
+	}
+	offset, err := c.g.offsets.committed(ctx, at.group, at.queue)
+	if err == nil && offset >= 0 && offset != asked && c.g.store.beforeMarkers(ctx, at.queue, offset) != asked {
+		resp, err = c.offsetMoved(ctx, at.queue, offset)
+	}
+	if err != nil {
+		return nil, err
 	}
 	c.g.mu.Lock()
 	defer c.g.mu.Unlock()
-	if c.g.progress.resets[at] == offset {
+	if c.g.progress.resets[at] == reset {
 		delete(c.g.progress.resets, at)
 	}
 	return resp, nil
@@ -186,10 +192,8 @@ func (c *conn) awaitMessages(r *request, p pull, wait time.Duration) (*remoting.
 func (c *conn) fetch(ctx context.Context, p pull) (f fetched, err error) {
 	maxBytes := int32(min(max(p.count, 16), maxPullBytes>>10)) << 10
 	err = c.g.store.atLeader(ctx, p.queue, 0, func(ctx context.Context, info *topicInfo) (err error) {
-		select {
-		case c.deliveries <- struct{}{}:
-		case <-ctx.Done():
-			return errors.New("the client has not read the responses to its earlier pulls")
+		if err := c.takeDelivery(ctx); err != nil {
+			return err
 		}
 		if f, err = c.g.store.fetchFrom(ctx, info, p.queue, p.offset, maxBytes, 0); err != nil || len(f.records) == 0 {
 			<-c.deliveries

@@ -110,6 +110,9 @@ func (c *conn) send(ctx context.Context, r *request) (*remoting.Frame, error) {
 	case <-ctx.Done():
 		return nil, errors.New("too many sends are waiting for the brokers")
 	}
+	if r.Code == remoting.SendBack {
+		return nil, c.sendBack(ctx, r)
+	}
 	body, batch, err := r.body()
 	if err != nil {
 		return nil, err

@@ -24,6 +24,7 @@ const (
 	// largeRequestBytes is the size from which a connection's next request is read only after the response.
 	largeRequestBytes = 64 << 10
 	// maxDeliveries limits the pulls of one connection that hold messages, which they do until the client has read them.
+	// Administrative requests count too, because their responses may be as large.
 	maxDeliveries = 16
 	// maxNoticeBytes limits the bodies of the gateway's own requests that a client has not read yet.
 	maxNoticeBytes = 8 << 20
@@ -37,7 +38,7 @@ type conn struct {
 	host netip.AddrPort // the gateway's IPv4 address in messages
 	out  chan outgoing
 
-	deliveries  chan struct{} // a slot for each pull that holds messages
+	deliveries  chan struct{} // a slot for each pull that holds messages, and for each administrative request
 	noticeBytes atomic.Int64
 
 	open  context.Context // ends with the connection
@@ -169,6 +170,16 @@ func (c *conn) notify(f *remoting.Frame) (sent bool) {
 	return false
 }
 
+// takeDelivery waits for a slot of c.deliveries.
+func (c *conn) takeDelivery(ctx context.Context) error {
+	select {
+	case c.deliveries <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return errors.New("the client has not read the responses to its earlier requests")
+	}
+}
+
 // respond handles a request. Except for a pull, it continues if the connection ends: a client that shuts down closes
 // the connection right after its last commit.
 func (c *conn) respond(f *remoting.Frame) {
@@ -194,7 +205,10 @@ func (c *conn) respond(f *remoting.Frame) {
 	case resp == nil:
 		resp = &remoting.Frame{}
 	}
-	if f.OneWay || c.open.Err() != nil {
+	// Release 2.1.2 of the Go client takes every response to SendBack for a success, and commits the message's offset.
+	// After a timeout it keeps the message.
+	mustTimeOut := err != nil && f.Code == remoting.SendBack && f.Language == "GO"
+	if f.OneWay || mustTimeOut || c.open.Err() != nil {
 		if req.written != nil {
 			req.written()
 		}
@@ -228,15 +242,17 @@ func (c *conn) handle(ctx context.Context, r *request) (*remoting.Frame, error) 
 		return nil, err
 	}
 	if handler, ok := adminHandlers[r.Code]; ok {
+		if err := c.takeDelivery(ctx); err != nil {
+			return nil, err
+		}
+		r.written = func() { <-c.deliveries }
 		return handler(c, ctx, r)
 	}
 	switch r.Code {
 	case remoting.Route:
 		return c.route(ctx, r)
-	case remoting.Send, remoting.SendShortFields, remoting.SendBatch:
+	case remoting.Send, remoting.SendShortFields, remoting.SendBatch, remoting.SendBack:
 		return c.send(ctx, r)
-	case remoting.SendBack:
-		return nil, c.sendBack(ctx, r)
 	case remoting.Pull, remoting.LitePull:
 		return c.pull(ctx, r)
 	case remoting.QueryOffset:

@@ -126,9 +126,7 @@ func (s *scheduler) run(ctx context.Context) {
 		for _, d := range decided {
 			s.index.decide(d, time.Now())
 		}
-		for _, entries := range s.index.due(time.Now()) {
-			s.releaseAll(ctx, entries)
-		}
+		s.releaseDue(ctx)
 		poll := producerPoll
 		for _, group := range slices.Sorted(maps.Keys(s.index.toAsk)) {
 			if s.checkBack(ctx, group) {

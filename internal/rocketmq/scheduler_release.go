@@ -116,9 +116,32 @@ func (s *scheduler) checkBack(ctx context.Context, group string) (more bool) {
 	return more
 }
 
+// releaseDue serves each destination that has due messages. Those without a leader together cost one pause, and one
+// request for each of their topics.
+func (s *scheduler) releaseDue(ctx context.Context) {
+	leaderless := map[queue]bool{}
+	for _, entries := range s.index.due(time.Now()) {
+		to := entries[0].destination()
+		if leaderless[to] || !s.releaseAll(ctx, entries) {
+			continue
+		}
+		leaderless[to] = true
+		if info, err := s.g.store.topic(ctx, to.topic); err == nil {
+			for id, leader := range info.leaders {
+				if leader == "" {
+					leaderless[queue{to.topic, int32(id)}] = true
+				}
+			}
+		}
+	}
+	if len(leaderless) > 0 {
+		clock.Sleep(ctx, 5*retryBackoff)
+	}
+}
+
 // releaseAll releases entries with the same destination, in order, until a transaction fails. After turnTime it stops
 // at the first message that is not in the cache, but no earlier: a load for another destination might displace the rest.
-func (s *scheduler) releaseAll(ctx context.Context, entries []*entry) {
+func (s *scheduler) releaseAll(ctx context.Context, entries []*entry) (noLeader bool) {
 	if s.producer == nil {
 		s.synchronize(ctx)
 	}
@@ -126,7 +149,7 @@ func (s *scheduler) releaseAll(ctx context.Context, entries []*entry) {
 	for began := time.Now(); len(entries) > 0 && ctx.Err() == nil; {
 		n := firstTransaction(entries, s.stepBytes)
 		if time.Since(began) >= turnTime && slices.ContainsFunc(entries[:n], func(e *entry) bool { return !s.index.cache.has(e) }) {
-			return
+			return false
 		}
 		var err error
 		if entries[0].state != rolledBack {
@@ -140,16 +163,16 @@ func (s *scheduler) releaseAll(ctx context.Context, entries []*entry) {
 			continue
 		}
 		if errors.Is(err, errNoLeader) { // no transaction has begun
-			clock.Sleep(ctx, 5*retryBackoff)
-			return
+			return true
 		}
 		var r *rejection
 		if errors.As(err, &r) {
 			s.setAside(entries[:n], r)
 		}
 		s.fail(ctx, err)
-		return
+		return false
 	}
+	return false
 }
 
 // upcoming returns the given entries, and then all that are due soon.

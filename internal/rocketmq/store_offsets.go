@@ -216,8 +216,12 @@ func (o *offsets) groupNames(ctx context.Context) (names []string, err error) {
 	return names, err
 }
 
-// deleteGroup deletes the offsets of a group, if it has any.
+// deleteGroup deletes a group that has offsets in the topics that clients may use. Any other group, such as a share
+// group, is not RocketMQ's.
 func (o *offsets) deleteGroup(ctx context.Context, group string) error {
+	if committed, err := o.ofGroup(ctx, group); err != nil || len(committed) == 0 {
+		return err
+	}
 	return retry(ctx, func() error {
 		req := kmsg.NewPtrDeleteGroupsRequest()
 		req.Groups = []string{group}

@@ -3,13 +3,17 @@ package rocketmq
 import (
 	"fmt"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
+	"github.com/brokersim/brokersim/clients/franz"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 
@@ -76,5 +80,62 @@ func TestAdmin_FindsMessagesAndResetsOffsets(t *testing.T) {
 		cl = restartGateway(t, c)
 		require.Equal(t, "1", cl.offset(remoting.QueryOffset, nil), "the commits of a consumer that did not know the reset are ignored")
 		require.JSONEq(t, `{"groupList":["billing"]}`, cl.text(remoting.GroupsOfTopic, fields{"topic": "orders"}))
+	})
+}
+
+func TestAdmin_FollowsKafkasTools(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		cl, admin := connect(t, c), kadm.NewClient(franz.Client(t, c))
+		sendAndSkip := func() {
+			cl.send("orders", "skipped", nil)
+			cl.must(remoting.ResetOffsets, fields{"group": "billing", "topic": "orders"}, "")
+		}
+
+		sendAndSkip()
+		require.NoError(t, admin.CommitAllOffsets(t.Context(), "billing", kadm.Offsets{"orders": {0: {Topic: "orders", LeaderEpoch: -1}}}))
+		require.Equal(t, []string{"skipped"}, cl.readAll("orders", 0), "the later reset counts")
+
+		sendAndSkip()
+		_, err := admin.DeleteTopic(t.Context(), "orders")
+		require.NoError(t, err)
+		time.Sleep(time.Second)
+		cl.must(remoting.CreateTopic, fields{"topic": "orders", "writeQueueNums": "1"}, "")
+		cl.send("orders", "new", nil)
+		require.Equal(t, []string{"new"}, cl.readAll("orders", 0), "a reset ends with its topic")
+	})
+}
+
+func TestDeleteGroup_KeepsAShareGroup(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		kafka := franz.Client(t, c)
+		req := kmsg.NewPtrAlterShareGroupOffsetsRequest()
+		req.GroupID = "workers"
+		req.Topics = []kmsg.AlterShareGroupOffsetsRequestTopic{{Topic: "orders", Partitions: []kmsg.AlterShareGroupOffsetsRequestTopicPartition{{}}}}
+		c.Eventually("the share group exists", func() bool {
+			resp, err := req.RequestWith(t.Context(), kafka)
+			return err == nil && resp.ErrorCode == 0
+		})
+		connect(t, c).must(remoting.DeleteGroup, fields{"groupName": "workers", "cleanOffset": "true"}, "")
+		groups, err := kadm.NewClient(kafka).ListGroups(t.Context())
+		require.NoError(t, err)
+		require.Equal(t, []string{"workers"}, groups.Groups())
+	}, brokersim.BrokerConfig("share.coordinator.state.topic.num.partitions=1"))
+}
+
+func TestAdmin_HoldsFewResponsesForAClientThatDoesNotRead(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		const requests = 64
+		cl, results := connect(t, c), map[int32]int{}
+		cl.send("orders", strings.Repeat("x", 100<<10), properties{"KEYS": "k"})
+		for range requests {
+			_, err := cl.Write((&remoting.Frame{Code: remoting.QueryByKey, Fields: fields{"topic": "orders", "key": "k"}}).Append(nil))
+			require.NoError(t, err)
+		}
+		time.Sleep(5 * time.Second)
+		for range requests {
+			results[cl.next().Code]++
+		}
+		require.Greater(t, results[remoting.NotAvailable], requests/2, results)
+		cl.must(remoting.ClusterInfo, nil, "")
 	})
 }

@@ -175,3 +175,25 @@ func TestMembers_ReturnToANewGatewayWhileTheBrokersAreDown(t *testing.T) {
 		require.Contains(t, cl.call(remoting.Send, sendFields("orders", nil), "x").Remark, "__rocketmq_settings")
 	})
 }
+
+func TestDelayedMessage_IsNotHeldUpByManyQueuesWithoutALeader(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		const queues = 60
+		c.CreateTopic("fragile", queues, 1)
+		cl := connect(t, c)
+		for id := range queues {
+			cl.must(remoting.Send, fields{"topic": "fragile", "queueId": fmt.Sprint(id), "properties": properties{"TIMER_DELAY_SEC": "3"}.Encode()}, "waits")
+		}
+		victim := c.Leader("fragile", 0)
+		require.NoError(t, victim.Kill())
+		time.Sleep(6 * time.Second)
+		for offset := int64(0); offset < 6; offset += 2 {
+			cl.send("orders", "punctual", properties{"TIMER_DELAY_MS": "100"})
+			_, got := cl.pull("orders", offset, time.Second, nil)
+			require.Equal(t, []string{"punctual"}, bodies(got))
+		}
+		require.NoError(t, victim.Start())
+		_, got := cl.pull("fragile", 0, 15*time.Second, nil)
+		require.Equal(t, []string{"waits"}, bodies(got))
+	})
+}

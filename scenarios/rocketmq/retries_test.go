@@ -1,6 +1,7 @@
 package rocketmq
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 	"testing"
@@ -43,4 +44,30 @@ func TestSendBack_PhysicalOffsetAloneNamesTheMessage(t *testing.T) {
 		cl.send("orders", "in the topic's successor", nil)
 		require.EqualValues(t, remoting.SystemError, cl.call(remoting.SendBack, sendBackFields("billing", failed[0], 0), "").Code)
 	}, brokersim.RocketMQDelayLevels(10*time.Millisecond))
+}
+
+// Release 2.1.2 of the Go client takes every response for a success, and then commits the offset of the message.
+func TestSendBack_GoClientGetsNoResponseToAFailure(t *testing.T) {
+	virtual(t, func(t *testing.T, c *brokertest.C) {
+		cl := connect(t, c)
+		cl.send("orders", "fails", nil)
+		_, got := cl.pull("orders", 0, 0, nil)
+		sendBack := func(m remoting.Message) {
+			f := remoting.Frame{Code: remoting.SendBack, Opaque: -1, Fields: sendBackFields("billing", m, 0)}
+			_, err := cl.Write(bytes.Replace(f.Append(nil), []byte(`"JAVA"`), []byte(`"GO"  `), 1))
+			require.NoError(t, err)
+		}
+		sendBack(got[0])
+		require.Zero(t, cl.next().Code)
+
+		for _, b := range c.Followers("__rocketmq_pending", 0) {
+			require.NoError(t, b.Kill())
+		}
+		sendBack(got[0])
+		sendBack(remoting.Message{Physical: 0}) // as release 963629c has numbered the message
+		time.Sleep(time.Second)
+		require.Regexp(t, `"sendThreadPoolQueueSize":"[12]"`, connect(t, c).text(remoting.BrokerStatus, nil), "the limit of sends applies")
+		time.Sleep(5 * time.Second)
+		cl.must(remoting.ClusterInfo, nil, "") // this is the next response
+	})
 }
