@@ -182,6 +182,24 @@ func TestDuplicateBrokerGivesUp(t *testing.T) {
 	})
 }
 
+// On a busy machine the coordinator may fence a dead process many session timeouts late.
+func TestStrictDuplicateBrokerTriesForAMinute(t *testing.T) {
+	inBubble(t, 1, nil, func(t *testing.T, c *cluster) {
+		c.awaitUnfenced()
+		strict, err := metadata.NewBrokerConfig(nil)
+		require.NoError(t, err)
+		strict.Strict = true
+		first, second := c.brokers[1], c.newNode("broker-9", 99)
+		c.configs, c.brokers[1] = strict, second
+		c.start(1)
+		time.Sleep(time.Minute - time.Second)
+		require.Empty(t, c.failures)
+		require.ErrorIs(t, c.failure(), metadata.ErrDuplicateBrokerRegistration)
+		c.kill(second)
+		c.brokers[1] = first
+	})
+}
+
 // Starting does not depend on timers: registration, unfencing, a topic and a leader take a few
 // milliseconds.
 func TestStartIsImmediate(t *testing.T) {

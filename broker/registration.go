@@ -107,8 +107,12 @@ var errLogLost = fmt.Errorf("%w: the coordinator nodes have lost their log, or a
 
 // requestRegistration sends BrokerRegistration until the coordinator accepts it. While another process is registered
 // under the same id, it retries for a few session timeouts, which is long enough for the session of a dead process to
-// expire.
+// expire. With Strict it retries for at least a minute, as Kafka does.
 func (m *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.BrokerRegistrationResponse, error) {
+	timeout := 5 * m.cfg.config().SessionTimeout
+	if m.cfg.config().Strict {
+		timeout = max(timeout, time.Minute)
+	}
 	var rejected time.Time
 	for {
 		resp, err := m.channel.Do(ctx, m.request())
@@ -128,7 +132,7 @@ func (m *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.Broke
 		case rejected.IsZero():
 			rejected = now
 			m.cfg.Logger.Info("another process is registered under this id; trying again", "id", m.cfg.ID)
-		case now.Sub(rejected) > 5*m.cfg.config().SessionTimeout:
+		case now.Sub(rejected) > timeout:
 			return nil, fmt.Errorf("registering broker %d: %w: another broker with this id is running", m.cfg.ID, err)
 		}
 		if err := clock.Sleep(ctx, m.cfg.config().HeartbeatInterval/4); err != nil {
