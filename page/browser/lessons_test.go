@@ -16,6 +16,7 @@ import (
 	"time"
 
 	cdpbrowser "github.com/chromedp/cdproto/browser"
+	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
@@ -85,13 +86,51 @@ func TestLessons(t *testing.T) {
 		evaluate[string](p, "location.hash = '%zz'")
 		p.waitForStep("")
 	})
+	t.Run("a record is dashed on every broker until it is committed", func(t *testing.T) {
+		p := openCourse(t, fromServer, phone)
+		for address, want := range map[string]string{"log/15": "FF", "acks/4": "D", "stale-leader/6": "D", "unclean/2": ""} {
+			p.goToStep(address)
+			require.Equal(t, want, evaluate[string](p, "[...document.querySelectorAll('.broker .uncommitted')].map(c => c.textContent).join('')"), address)
+		}
+	})
+	t.Run("broken saved work counts as none", func(t *testing.T) {
+		p := openCourse(t, fromServer+"#score", phone)
+		for _, saved := range []string{"{", "null", `{"answers": 7, "tasks": "x", "name": []}`} {
+			evaluate[bool](p, fmt.Sprintf("localStorage.setItem(storageKey, %q), work = loadWork(), draw(), true", saved))
+			require.Contains(t, p.text("h1"), "Your score: 0 of", saved)
+		}
+	})
+	t.Run("a browser without storage warns and still counts", func(t *testing.T) {
+		p := open(t, fromServer, phone)
+		require.NotContains(t, p.text("main"), "does not keep")
+		_, err := chromedp.Call(p.ctx, cdppage.AddScriptToEvaluateOnNewDocument, cdppage.AddScriptToEvaluateOnNewDocumentParams{
+			Source: "Object.defineProperty(window, 'localStorage', {get() { throw new DOMException('denied', 'SecurityError') }})",
+		})
+		require.NoError(t, err)
+		p.do(chromedp.Reload())
+		p.waitFor("main", "does not keep your answers")
+		p.goToStep("failover/3")
+		p.press("2")
+		p.goToStep("score")
+		require.Contains(t, p.text("h1"), "Your score: 1 of")
+	})
 }
 
 // openCourse opens the course as a student who has not answered anything.
 func openCourse(t *testing.T, address string, s screen) *tab {
 	p := open(t, address, s)
 	evaluate[bool](p, "localStorage.clear(), work = loadWork(), draw(), true")
+	p.skipPainting()
 	return p
+}
+
+func keepsScreenshots() bool { return flag.Lookup("test.artifacts").Value.String() == "true" }
+
+// skipPainting makes the page transparent, which saves CPU time. Its layout and its response to input stay the same.
+func (t *tab) skipPainting() {
+	if !keepsScreenshots() {
+		evaluate[string](t, "document.body.style.opacity = '0'")
+	}
 }
 
 func (t *tab) waitForStep(address string) {
@@ -126,6 +165,9 @@ func takeCourse(t *testing.T, address string, s screen, knows func(n int) bool) 
 	for i, step := range steps {
 		p.waitForStep(step.Address)
 		name := fmt.Sprintf("%03d-%s", i, strings.ReplaceAll(step.Address, "/", "-"))
+		if step.Choices != nil {
+			evaluate[bool](p, "document.getElementById('show-hint').click(), true")
+		}
 		p.requireReadable(s, name)
 		if step.Choices != nil {
 			require.Empty(t, p.text("#feedback")+p.text(".choices .right"), "%s shows its answer", step.Address)
@@ -149,6 +191,7 @@ func takeCourse(t *testing.T, address string, s screen, knows func(n int) bool) 
 				p.do(chromedp.Reload())
 				p.waitForStep(step.Address)
 				require.Equal(t, verdict+choice.Why, p.text("#feedback"), "after a reload")
+				p.skipPainting()
 			}
 		}
 		if strings.HasSuffix(step.Address, "/summary") {
@@ -171,9 +214,11 @@ func takeCourse(t *testing.T, address string, s screen, knows func(n int) bool) 
 	require.Equal(t, "Your score: "+score, p.text("h1"))
 
 	p.tap("#student")
-	p.press("Kim 1")
+	p.press("<b>Kim 1")
+	evaluate[bool](p, "work = loadWork(), draw(), true")
+	require.Equal(t, "<b>Kim 1", evaluate[string](p, "document.getElementById('student').value"))
 	report := p.savedScore()
-	for _, want := range append(wantInReport, "Name: Kim 1\n", "Score: "+score) {
+	for _, want := range append(wantInReport, "Name: <b>Kim 1\n", "Score: "+score) {
 		require.Contains(t, report, want)
 	}
 	for _, requested := range p.requested() {
@@ -206,7 +251,7 @@ func (t *tab) savedScore() string {
 // scrolling. With -artifacts, it keeps a screenshot.
 func (t *tab) requireReadable(s screen, name string) {
 	t.t.Helper()
-	if flag.Lookup("test.artifacts").Value.String() == "true" {
+	if keepsScreenshots() {
 		t.screenshot(name)
 	}
 	problems := evaluate[[]string](t, fmt.Sprintf(`((least, mayScroll) => {

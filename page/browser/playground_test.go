@@ -74,10 +74,10 @@ func solveTasks(t *testing.T, dir string) {
 		moves  []string
 	}{
 		{"log", []string{"Block copying to broker 2", "nothing gets through", "Send a record", "2 C.*not committed", "Read all records", "Consumer A B"}},
-		{"failover", []string{"Crash broker 1", "leader: broker 2", "Crash broker 2", "leader: broker 3", "Start broker 1", "ISR: 1, 3", "Start broker 2", "ISR: 1, 2, 3"}},
+		{"failover", []string{"Crash broker 1", "leader: broker 2", "Crash broker 2", "leader: broker 3", "Start broker 1", "ISR: brokers 1, 3", "Start broker 2", "ISR: brokers 1, 2, 3"}},
 		{"acks", []string{"Crash broker 2", "crashed not in ISR", "Crash broker 3", "not in ISR.*not in ISR", "Send with acks=all", "refused", "Send with acks=1", "C ✓"}},
-		{"stale-leader", []string{"Cut off broker 1", "stale leader", "Send with acks=1", "lost", "Repair the network", "ISR: 1, 2, 3"}},
-		{"unclean", []string{"Crash broker 2", "ISR: 1 unclean", "Send with acks=all", "B ✓", "Crash broker 1", "offline", "Start broker 2", "lost"}},
+		{"stale-leader", []string{"Cut off broker 1", "stale leader", "Send with acks=1", "lost", "Repair the network", "ISR: brokers 1, 2, 3"}},
+		{"unclean", []string{"Crash broker 2", "ISR: broker 1 epoch", "Send with acks=all", "B ✓", "Crash broker 1", "offline", "Start broker 2", "lost"}},
 		{"consumers", []string{"Ann reads a record", "not processed: A", "Ann saves her position", "committed offset", "Crash Ann", "crashed"}},
 	} {
 		p.goToStep(task.lesson + "/task")

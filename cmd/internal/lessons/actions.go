@@ -63,6 +63,9 @@ func takeDown(id int32, end func(*brokersim.Broker) error) action {
 			return err
 		}
 		s.lastLogs[id] = log
+		if replica.Leads {
+			s.committed = addCommitted(s.committed, log, replica.HW)
+		}
 		return end(s.cluster.Broker(id))
 	}
 }

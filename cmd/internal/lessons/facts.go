@@ -30,10 +30,14 @@ func (s State) facts() map[string]string {
 	add := func(name string, value any) { facts[name] += fmt.Sprint(value) }
 	set("leader", s.Leader)
 	set("epoch", s.Epoch)
+	set("committed", s.Committed)
 	set("minISR", s.MinISR)
 	set("unclean", s.Unclean)
 	for _, id := range s.ISR {
 		add("isr", id)
+	}
+	for _, id := range s.LastInISR {
+		add("lastInISR", id)
 	}
 	for _, r := range s.Replicas {
 		id := fmt.Sprint(r.Broker)

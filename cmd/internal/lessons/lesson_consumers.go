@@ -40,7 +40,7 @@ func consumersLesson() Lesson {
 		join("Ben"),
 		screen{
 			Title: "The partitions are divided again",
-			Text:  "Ann keeps partition 0, and Ben gets partition 1. Such a new division is a *rebalance*. It happens whenever a consumer joins or leaves.",
+			Text:  "Kafka assigns partition 0 to Ann, and partition 1 to Ben. Such a new division is a *rebalance*. It happens whenever a consumer joins or leaves.",
 			facts: "owner0=Ann owner1=Ben Ben=",
 		},
 		second.write(2), poll("Ben", 2), process("Ben"),
@@ -48,7 +48,12 @@ func consumersLesson() Lesson {
 			Title: "Ben works, and has not saved yet",
 			Text:  "E and F arrive, and Ben processes them. Consumers usually save their position only every few seconds, so the committed offset is still 2.",
 			facts: "owner1=Ben partition1=CDEF Ben=EF committed1=2",
-			Question: ask("Ben crashes now, and G arrives in partition 1. Who reads G in the next few seconds?", "How did Kafka notice the crash of a broker?",
+		},
+		screen{
+			Title: "Ben is about to crash",
+			Text:  "In a moment, Ben will stop without warning. Then G will arrive in partition 1.",
+			facts: "owner1=Ben crashedBen=false partition1=CDEF",
+			Question: ask("Who is reading partition 1 one second after the crash?", "How did Kafka notice the crash of a broker?",
 				right("Nobody", "Kafka has not noticed the crash yet, so the partition still belongs to Ben."),
 				wrong("Ann, because she is running", "Ann reads only her own partition. She gets Ben's after Kafka has noticed the crash."),
 				wrong("A new consumer that Kafka starts", "Consumers are your programs. Kafka never starts one.")),
@@ -64,7 +69,7 @@ func consumersLesson() Lesson {
 		screen{
 			Title: "Ann takes over",
 			Text:  "Ben is removed from the group, and a rebalance gives partition 1 to Ann.",
-			facts: "memberBen=false owner0=Ann owner1=Ann Ann=ABCD Ben=EF committed1=2", hides: []string{"committed offset"},
+			facts: "memberBen=false owner0=Ann owner1=Ann Ann=ABCD Ben=EF committed1=2",
 			Question: ask("Which record of partition 1 does Ann process first?", "What does Kafka know about Ben's work?",
 				wrong("C, the oldest", "The group has saved that C and D are done, so Ann does not start from the beginning."),
 				right("E, which Ben has processed", "Ben never saved his progress, so the committed offset is still 2."),
@@ -79,7 +84,7 @@ func consumersLesson() Lesson {
 		commit("Ann"),
 		screen{
 			Title: "Make repeats harmless",
-			Text:  "Ann saves offset 5, and the group is up to date. Kafka cannot take a parcel back. So a good consumer first checks whether an order has already been shipped.",
+			Text:  "Ann saves offset 5, and the group is up to date. Kafka cannot take a parcel back. So a good consumer first checks, in a database that all consumers share, whether an order has already been shipped.",
 			facts: "committed1=5 partition1=CDEFG",
 		},
 	}}

@@ -41,9 +41,9 @@ func logLesson() Lesson {
 		},
 		screen{
 			Title: "A consumer reads",
-			Text:  "A program that reads records is a *consumer*. Here it is the warehouse, which has not read anything yet.",
+			Text:  "A program that reads records is a *consumer*. Here it is the warehouse, which has not read anything yet. The accountants will need the same orders next week.",
 			facts: "read=nothing log1=ABCDE",
-			Question: ask("The consumer reads all five records. What is in the partition afterwards?", "Recall what kind of list a partition is.",
+			Question: ask("The consumer reads all five records. What is in the partition afterwards?", "Who else depends on the partition?",
 				wrong("Nothing", "Some other message systems delete what was read, but a log does not. Other consumers can read the same records."),
 				wrong("Only E, the newest", "Reading changes nothing in the partition, so the older records stay too."),
 				right("All five records", "Reading only copies the records to the consumer.")),
@@ -51,18 +51,18 @@ func logLesson() Lesson {
 		readAll(),
 		screen{
 			Title: "Reading removes nothing",
-			Text:  "The consumer has A to E, and so does the broker. But the broker has only one disk. If that disk breaks, the partition is gone.",
+			Text:  "The consumer has A to E, and so does the broker. Another consumer can still read them.",
 			facts: "read=ABCDE log1=ABCDE replicas=1",
 		},
 		replicateTo(1, 2, 3),
 		screen{
 			Title: "Three copies are safer",
-			Text:  "We tell Kafka to keep the partition on three brokers. Each copy, including the first, is a *replica*.",
+			Text:  "If the only broker breaks, the partition is gone. So we tell Kafka to keep it on three brokers. Each copy, including the first, is a *replica*.",
 			facts: "log1=ABCDE log2=ABCDE log3=ABCDE", hides: []string{"producer", "consumer"},
 		},
 		screen{
 			Title: "One replica is in charge",
-			Text:  "The producer and the consumer talk to only one replica, the *leader*. Here that is broker 1. It decides the order of the records.",
+			Text:  "By default, the producer and the consumer talk to only one replica, the *leader*. Here that is broker 1. It decides the order of the records.",
 			facts: "leader=1 leaders=1",
 		},
 		screen{
@@ -72,13 +72,13 @@ func logLesson() Lesson {
 		},
 		screen{
 			Title: "Kafka tracks who keeps up",
-			Text:  "The leader and the followers that keep up with it are the in-sync replicas, or *ISR*. A follower is removed from the ISR if it stays behind for 30 seconds.",
+			Text:  "The leader and the followers that keep up with it are the in-sync replicas, or *ISR*. By default, a follower is removed from the ISR if it stays behind for 30 seconds.",
 			facts: "isr=123", hides: []string{"producer", "consumer"},
 		},
 		blockCopying(3), shop.send(),
 		screen{
 			Title: "One follower falls behind",
-			Text:  "We block the network between brokers 1 and 3, and the producer sends F. Broker 3 cannot copy F, but is still in the ISR.",
+			Text:  "We block the network between brokers 1 and 3, and the producer sends F. Broker 3 cannot copy F, but is still in the ISR. Kafka never shows a record that could vanish if the leader failed.",
 			facts: "blocked3=true log1=ABCDEF log2=ABCDEF log3=ABCDE isr=123 read=nothing", hides: []string{"producer", "consumer"},
 			Question: ask("A consumer now asks the leader for all records. Which does it get?", "Suppose that broker 1 failed now, and any replica in the ISR could replace it.",
 				wrong("A to F", "Two of three replicas have F, but a majority is not enough. If broker 3 replaced the leader, a record that was read would vanish."),
@@ -87,13 +87,24 @@ func logLesson() Lesson {
 		},
 		settle(), readAll(),
 		screen{
-			Title: "F has to wait",
-			Text:  "A record is *committed* once every replica in the ISR has it. Consumers get only committed records. F is not committed, so it is not acknowledged yet either.",
-			facts: "read=ABCDE log1=ABCDEF log3=ABCDE hw1=5 isr=123 F=waiting",
+			Title: "The leader holds F back",
+			Text:  "The consumer gets only A to E. If broker 3 replaced the leader now, F would vanish.",
+			facts: "read=ABCDE log1=ABCDEF log3=ABCDE isr=123", hides: []string{"producer"},
+		},
+		screen{
+			Title: "Only some records are safe to show",
+			Text:  "A record is *committed* once every replica in the ISR has it. A to E are committed, and F is not.",
+			Note:  "Kafka also requires a smallest size of the ISR, which is 1 by default. Lesson 3 returns to that.",
+			facts: "committed=ABCDE log1=ABCDEF log3=ABCDE isr=123", hides: []string{"producer"},
+		},
+		screen{
+			Title: "The producer waits too",
+			Text:  "The leader acknowledges F only when it is committed. Until then, the shop cannot confirm the order.",
+			facts: "committed=ABCDE log1=ABCDEF F=waiting", hides: []string{"consumer"},
 		},
 		screen{
 			Title: "A line marks what is committed",
-			Text:  "The leader remembers where the committed records end. That offset is the *high watermark*. Here it is 5: offsets 0 to 4 are committed.",
+			Text:  "The first offset that is not committed yet is the *high watermark*. Here it is 5: offsets 0 to 4 are committed.",
 			facts: "hw1=5 log1=ABCDEF", hides: []string{"producer", "consumer"},
 		},
 		screen{

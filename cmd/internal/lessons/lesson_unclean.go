@@ -2,7 +2,7 @@ package lessons
 
 func uncleanLesson() Lesson {
 	shop := producer{acks: "all"}
-	clean := setup{replicas: []int32{1, 2}, hides: []string{"consumer", "committed", "high watermark", "heartbeat", "epoch", "acks", "min.insync.replicas"}}
+	clean := setup{replicas: []int32{1, 2}, hides: []string{"consumer", "high watermark", "heartbeat", "acks", "min.insync.replicas"}}
 	unclean := clean
 	unclean.unclean = true
 	followerMissesWrites := inOrder(shop.write(2), shutDown(2), until("isr=1"), shop.write(2))
@@ -25,19 +25,21 @@ func uncleanLesson() Lesson {
 			facts: "broker1=killed broker2=stopped leader=-1 unclean=false",
 			Question: ask("Broker 2 starts again. With Kafka's default settings, what does the controller do?", "Recall the rule for elections from lesson 2.",
 				wrong("It elects broker 2", "Broker 2 had left the ISR, and lacks C and D. Electing it would lose them."),
-				wrong("It gives C and D to broker 2", "The controller stores no records. C and D are only on the disk of broker 1."),
+				wrong("It gives C and D to broker 2", "The controller stores no records. Only broker 1 has C and D."),
 				right("It keeps waiting for broker 1", "Only broker 1 is known to have every committed record.")),
 		},
 		restart(2), until("fenced2=false"), settle(),
 		screen{
 			Title: "Running, but not elected",
 			Text:  "Broker 2 is running, and the partition stays offline. The controller remembers that broker 1 was the last replica in the ISR, and waits for it.",
-			facts: "broker2=running fenced2=false leader=-1 log2=AB",
+			Note:  "Before version 4.1, Kafka by default keeps that last replica listed in the ISR. It waits in the same way.",
+			facts: "isr= lastInISR=1 broker2=running fenced2=false leader=-1 log2=AB",
 		},
 		restart(1),
 		screen{
 			Title: "The wait saved the records",
-			Text:  "Broker 1 returns and leads, and broker 2 copies C and D. Nothing is lost. But a real repair can take hours, and the shop cannot sell until then.",
+			Text:  "Broker 1 returns. As the last replica in the ISR, it may lead even though the ISR was empty. Nothing is lost, but a real repair can take hours.",
+			Note:  "Here only the program crashed. Kafka acknowledges before a record is safely on disk, so a power cut could have destroyed C and D.",
 			facts: "leader=1 isr=12 log1=ABCD log2=ABCD lost=",
 		},
 		unclean, followerMissesWrites, leaderCrashes,
@@ -53,12 +55,13 @@ func uncleanLesson() Lesson {
 		restart(2), until("leaders=2"), producer{acks: "all", via: 2}.send(),
 		screen{
 			Title: "The shop can sell again",
-			Text:  "Broker 2 leads, and E takes offset 2, which used to belong to C. The leader has neither C nor D.",
-			facts: "leader=2 log2=ABE E=acknowledged lost=CD",
+			Text:  "Broker 2 leads, and E takes offset 2, which used to belong to C.",
+			Note:  "The epoch also rises when a partition goes offline.",
+			facts: "leader=2 log2=ABE E=acknowledged", hides: []string{"lost"},
 		},
 		screen{
 			Title: "Broker 1 is about to return",
-			Text:  "Its disk still has C and D, and both were acknowledged.",
+			Text:  "It still has C and D, and both were acknowledged.",
 			facts: "broker1=killed log1=ABCD C=acknowledged D=acknowledged", hides: []string{"lost"},
 			Question: ask("What happens to C and D when broker 1 starts?", "Which role does broker 1 have when it returns?",
 				right("Broker 1 deletes them", "A follower makes its log match the leader's, even if that deletes acknowledged records."),

@@ -110,7 +110,7 @@ type timer struct {
 // watch checks the facts until the event that ends the timeout. The cluster does not report heartbeats, so the start
 // of the timeout is computed from that event.
 func (t timeout) watch(ctx context.Context, s *stage, facts string) (*timer, error) {
-	const margin = time.Second // the effects of the timeout may be visible shortly before its event
+	const margin = 3 * time.Second // on a busy machine, the effects of the timeout can be visible well before its event
 	first := time.Now()
 	last := first
 	for {

@@ -36,12 +36,13 @@ type stage struct {
 	clientCtx   context.Context // ends when the stage closes
 	stopClients context.CancelFunc
 
-	blocked  map[int32]bool   // the followers whose connection to broker 1 is cut
-	isolated map[int32]bool   // the brokers that are cut off from all other nodes
-	lastLogs map[int32][]Cell // the log of each broker that is down, as it was just before
-	everHad  map[int32]string // the records that each broker's log has had in a captured state
-	read     *string          // what the consumer's latest fetch returned, unless a record was sent since
-	members  []*member
+	blocked   map[int32]bool   // the followers whose connection to broker 1 is cut
+	isolated  map[int32]bool   // the brokers that are cut off from all other nodes
+	lastLogs  map[int32][]Cell // the log of each broker that is down, as it was just before
+	everHad   map[int32]string // the records that each broker's log has had in a captured state
+	committed string           // see [State.Committed]
+	read      *string          // what the consumer's latest fetch returned, unless a record was sent since
+	members   []*member
 
 	mu     sync.Mutex // guards writes, which the clients' callbacks update
 	writes []Write

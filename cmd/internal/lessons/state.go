@@ -15,15 +15,17 @@ import (
 // A State is what a picture draws. assets/picture.js has the same types.
 type State struct {
 	// The controller's decisions and the topic's configs, for partition 0.
-	Leader  int32   `json:"leader"` // -1: none
-	Epoch   int32   `json:"epoch"`
-	ISR     []int32 `json:"isr"`
-	MinISR  int     `json:"minISR"`
-	Unclean bool    `json:"unclean"`
+	Leader    int32   `json:"leader"` // -1: none
+	Epoch     int32   `json:"epoch"`
+	ISR       []int32 `json:"isr"`
+	LastInISR []int32 `json:"lastInISR"` // the eligible leader replicas
+	MinISR    int     `json:"minISR"`
+	Unclean   bool    `json:"unclean"`
 
-	Replicas []Replica `json:"replicas"` // of partition 0
-	Writes   []Write   `json:"writes"`
-	Read     *string   `json:"read"` // nil: the consumer has not asked since the last write
+	Replicas  []Replica `json:"replicas"`  // of partition 0
+	Committed string    `json:"committed"` // the records that are or have been below a leader's high watermark
+	Writes    []Write   `json:"writes"`
+	Read      *string   `json:"read"` // nil: the consumer has not asked since the last write
 
 	Partitions []Partition `json:"partitions,omitempty"` // only in a cluster for a consumer group
 	Members    []Member    `json:"members,omitempty"`
@@ -67,7 +69,7 @@ type Member struct {
 
 // capture returns the current state. Its parts are read one after another, so a single reading could combine parts
 // that never existed together. It therefore reads until two readings in a row are equal. A reading can
-// also fail for a moment, while a broker starts or truncates its log.
+// also fail for a moment, while a broker starts, becomes the leader or truncates its log.
 func (s *stage) capture(ctx context.Context) (State, error) {
 	for {
 		before, err := s.readState()
@@ -76,6 +78,7 @@ func (s *stage) capture(ctx context.Context) (State, error) {
 			for _, r := range now.Replicas {
 				s.everHad[r.Broker] = r.Truncated + letters(r.Log)
 			}
+			s.committed = now.Committed
 			return now, nil
 		}
 		if pause(ctx, pollInterval) != nil {
@@ -87,9 +90,12 @@ func (s *stage) capture(ctx context.Context) (State, error) {
 func (s *stage) readState() (State, error) {
 	writes, snapshot := s.sent(), s.cluster.Snapshot()
 	p, _ := snapshot.Partition(topic, 0)
+	if p.Unannounced { // a producer that tries only once would not find the leader
+		return State{}, errors.New("the new leader is not in its broker's Metadata responses yet")
+	}
 	state := State{
 		Leader: p.Leader, Epoch: p.LeaderEpoch, ISR: append([]int32{}, p.ISR...), MinISR: p.MinISR, Unclean: s.setup.unclean,
-		Writes: writes, Read: s.read,
+		LastInISR: append([]int32{}, p.ELR...), Committed: s.committed, Writes: writes, Read: s.read,
 	}
 	slices.Sort(state.ISR)
 	for _, id := range slices.Sorted(slices.Values(p.Assigned)) {
@@ -104,7 +110,7 @@ func (s *stage) readState() (State, error) {
 				return State{}, err
 			}
 			if r.Leads, r.Epoch = own.Leads, own.LeaderEpoch; r.Leads {
-				r.HighWatermark = own.HW
+				r.HighWatermark, state.Committed = own.HW, addCommitted(state.Committed, r.Log, own.HW)
 			}
 		}
 		for _, record := range s.everHad[id] {
@@ -146,6 +152,12 @@ func (s *stage) addGroup(state *State, snapshot brokersim.Snapshot) error {
 		state.Members = append(state.Members, Member{m.name, m.crashed, inGroup, m.holds, m.processed})
 	}
 	return nil
+}
+
+// addCommitted adds the records below a leader's high watermark to those that are known to be committed.
+func addCommitted(known string, log []Cell, highWatermark int64) string {
+	all := sortLetters(known + letters(log[:min(int(highWatermark), len(log))]))
+	return string(slices.Compact([]byte(all)))
 }
 
 // readLog reads a replica's log from its broker's disk.

@@ -72,7 +72,7 @@ func failoverTask() *task {
 		Done:    "Broker 3 was elected when no broker before it could lead, and the others returned as its followers.",
 		Note:    shortSessionNote,
 		Buttons: crashAndStartButtons(1, 2, 3),
-		setup:   taskSetup([]int32{1, 2, 3}, "producer", "consumer", "committed", "high watermark"), prepare: producer{acks: "all"}.write(2),
+		setup:   taskSetup([]int32{1, 2, 3}, "producer", "consumer", "high watermark"), prepare: producer{acks: "all"}.write(2),
 		reached: func(s State) bool {
 			return s.check("leader=3 isr=123 broker1=running broker2=running broker3=running") == nil
 		},
@@ -87,7 +87,7 @@ func acksTask() *task {
 		Done:    "min.insync.replicas protects only writes with acks=all. A producer with acks=1 is still acknowledged with one copy.",
 		Note:    shortSessionNote,
 		Buttons: append([]button{{"Send with acks=all", careful.send()}, {"Send with acks=1", hasty.send()}}, crashAndStartButtons(2, 3)...),
-		setup:   taskSetup([]int32{1, 2, 3}, "consumer", "committed", "high watermark", "controller", "epoch"), prepare: inOrder(setMinISR(2), careful.write(1)),
+		setup:   taskSetup([]int32{1, 2, 3}, "consumer", "high watermark", "controller"), prepare: inOrder(setMinISR(2), careful.write(1)),
 		reached: func(s State) bool {
 			n := len(s.Writes)
 			return n > 1 && s.Writes[n-2].Result == refused && s.Writes[n-1].Result == acknowledged && len(s.ISR) < s.MinISR
@@ -106,7 +106,7 @@ func staleLeaderTask() *task {
 			{"Send with acks=all", careful.send()}, {"Send with acks=1", hasty.send()},
 			{"Cut off broker 1", isolate(1)}, {"Repair the network", repair()},
 		},
-		setup: taskSetup([]int32{1, 2, 3}, "consumer", "committed", "high watermark", "min.insync.replicas"), prepare: careful.write(2),
+		setup: taskSetup([]int32{1, 2, 3}, "consumer", "high watermark", "min.insync.replicas"), prepare: careful.write(2),
 		reached: func(s State) bool {
 			return slices.ContainsFunc(s.Writes, func(w Write) bool { return w.Lost && !strings.Contains(letters(s.replica(1).Log), w.Record) })
 		},
@@ -115,7 +115,7 @@ func staleLeaderTask() *task {
 
 func uncleanTask() *task {
 	shop := producer{acks: "all"}
-	cluster := taskSetup([]int32{1, 2}, "consumer", "committed", "high watermark", "epoch", "min.insync.replicas")
+	cluster := taskSetup([]int32{1, 2}, "consumer", "high watermark", "min.insync.replicas")
 	cluster.unclean = true
 	return &task{
 		Goal:    "Lose a record that was acknowledged with acks=all.",

@@ -28,7 +28,7 @@ var terms = []term{
 	{"follower", "A replica that copies the leader's records.", ""},
 	{"ISR", "The in-sync replicas: the leader, and the followers that keep up with it.", "ISR|in.sync"},
 	{"committed", "Every replica in the ISR has the record, so consumers may read it.", "commit"},
-	{"high watermark", "The offset just after the last committed record.", ""},
+	{"high watermark", "The first offset that is not committed yet.", ""},
 	{"controller", "The part of Kafka that chooses the leaders and keeps the list of the ISR.", ""},
 	{"heartbeat", "A regular message that says: I am still running.", ""},
 	{"session timeout", "How long Kafka waits for a heartbeat before it gives up on the sender.", "timeout"},

@@ -28,10 +28,11 @@ function currentIndex() {
 function drawContents() {
   return div('sheet', element('h1', {}, courseTitle),
     element('p', {}, 'Kafka carries messages between programs, and has to keep them when servers fail. These six short lessons show how. You need to know nothing about Kafka.'),
+    element('p', {}, 'Your first answer to each question counts for a score, which you can save and hand in. ', !storageWorks && bold(noStorage)),
     element('ol', {}, course.lessons.map(lesson => element('li', {}, element('a', {href: `#${lesson.id}/1`}, lesson.title),
       element('small', {}, ` ${lesson.about}`, questionsOf(lesson).some(isAnswered) && ` (${scoreOf([lesson])})`)))),
     course.lessons.some(l => l.task) && element('p', {}, 'Each lesson ends with a task. Afterwards, experiment in the ', element('a', {href: 'playground.html'}, 'playground'), '.'),
-    element('p', {className: 'note'}, 'Every picture was recorded from brokersim, a program that follows Kafka’s rules. A note like this one says where a run differs from Kafka.'),
+    element('p', {className: 'note'}, 'Every picture was recorded from brokersim, a program that follows Kafka’s rules. A note like this one adds a detail, or says where a run differs from Kafka.'),
     element('p', {className: 'note'}, 'Move with the buttons, the arrow keys or a presenter’s remote. The keys 1, 2 and 3 answer a question.'))
 }
 

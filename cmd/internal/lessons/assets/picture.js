@@ -12,9 +12,11 @@
  * @property {number} leader
  * @property {number} epoch
  * @property {number[]} isr
+ * @property {number[]} lastInISR
  * @property {number} minISR
  * @property {boolean} unclean
  * @property {Replica[]} replicas
+ * @property {string} committed
  * @property {Write[]} writes
  * @property {string | null} read
  * @property {Partition[]} [partitions]
@@ -56,7 +58,7 @@ function part(scene, term, className, ...content) {
 function drawLog(scene, log, mark, markTerm) {
   /** @type {Content & unknown[]} */
   const slots = log.map(({record, epoch}, offset) => {
-    const uncommitted = markTerm === 'high watermark' && scene.shows.includes('committed') && mark >= 0 && offset >= mark
+    const uncommitted = markTerm === 'high watermark' && scene.shows.includes('committed') && !scene.state.committed.includes(record)
     const colour = scene.shows.includes('epoch') ? `epoch-${epoch % 3}` : ''
     return span('slot', part(scene, 'offset', '', String(offset)), span(`cell ${colour} ${uncommitted ? 'uncommitted' : ''}`, record))
   })
@@ -79,7 +81,7 @@ function drawBroker(scene, replica) {
       : state.leader >= 0 && part(scene, 'follower', '', 'follower') || part(scene, 'replica', '', 'replica')
   return div(`box broker ${leads ? 'leads' : ''} ${running ? '' : 'down'} ${replica.isolated ? 'isolated' : ''}`,
     div('name',
-      bold(part(scene, 'broker', '', `Broker ${replica.broker}`), running && !replica.isolated && part(scene, 'heartbeat', 'heart', ' ♥')),
+      bold(part(scene, 'broker', '', `Broker ${replica.broker}`), running && !replica.isolated && part(scene, 'heartbeat', 'heart', '♥')),
       role, leads && part(scene, 'epoch', '', `of epoch ${replica.epoch}`), replica.isolated && span('bad', 'cut off'),
       !shows.includes('controller') && (state.isr.includes(replica.broker) ? part(scene, 'ISR', 'good', 'in the ISR') : part(scene, 'ISR', '', 'not in ISR'))),
     log)
@@ -90,7 +92,7 @@ function drawProducer(scene, name, writes) {
   /** @type {Record<string, string>} */
   const words = {acknowledged: '✓', failed: 'error'}, latest = writes[writes.length - 1]
   return div('box client producer',
-    div('name', bold(part(scene, 'producer', '', name)), part(scene, 'acks', '', `${latest.record}: acks=${latest.acks}`)),
+    div('name', bold(part(scene, 'producer', '', name)), part(scene, 'acks', '', `set to acks=${latest.acks}`)),
     div('cells', writes.map(write => {
       const result = write.lost && scene.shows.includes('lost') ? 'lost' : write.result
       return span('slot', span(`cell ${result === 'lost' ? 'alarm' : 'copy'}`, write.record),
@@ -98,19 +100,24 @@ function drawProducer(scene, name, writes) {
     })))
 }
 
-/** @param {string} letters  @param {string} repeated  the records to mark as processed twice */
-function drawCopies(letters, repeated = '') {
+/** @param {string} letters  @param {string} repeated  the records that were processed twice  @param {string} turn  their label */
+function drawCopies(letters, repeated = '', turn = '') {
   return [...letters].map(record => repeated.includes(record)
-    ? span('slot', span('cell alarm', record), span('twice', '2×')) : span('slot', span('cell copy', record), repeated !== '' && '\u00a0'))
+    ? span('slot', span('cell alarm', record), span('twice', turn)) : span('slot', span('cell copy', record), repeated !== '' && '\u00a0'))
 }
+
+/** @param {number[]} ids */
+const nameBrokers = ids => `${ids.length > 1 ? 'brokers' : 'broker'} ${ids.join(', ')}`
 
 /** @param {Scene} scene */
 function drawController(scene) {
-  const {leader, isr, epoch} = scene.state
+  const {leader, isr, lastInISR, epoch, replicas} = scene.state
+  const passedOver = leader < 0 && lastInISR.length > 0 && replicas.some(r => r.process === 'running')
   return div('box controller', div('name', bold(part(scene, 'controller', '', 'Controller'))),
     div('facts',
       leader < 0 ? part(scene, 'offline', 'bad', bold('no leader: offline')) : part(scene, 'election', '', 'leader: ', bold(`broker ${leader}`)) || span('', 'leader: ', bold(`broker ${leader}`)),
-      span('', 'ISR: ', bold(isr.join(', ') || 'empty')), part(scene, 'epoch', '', 'epoch: ', bold(String(epoch))),
+      span('', 'ISR: ', bold(isr.length ? nameBrokers(isr) : 'empty')), passedOver && span('', 'last in the ISR: ', bold(nameBrokers(lastInISR))),
+      part(scene, 'epoch', '', 'epoch: ', bold(String(epoch))),
       scene.state.unclean && part(scene, 'unclean election', '', 'unclean election: ', bold('on'))),
     scene.timer && drawTimer(scene.timer))
 }
@@ -144,15 +151,15 @@ function drawLegend(scene, boxes) {
   /** @param {string} selector */
   const uses = selector => boxes.some(box => box.querySelector(selector))
   const {state, shows} = scene, leader = state.replicas.find(r => r.broker === state.leader)
-  const epochs = state.partitions || !shows.includes('epoch') ? [] : [...new Set(state.replicas.flatMap(r => r.log.map(c => c.epoch)))].sort((a, b) => a - b)
+  const epochs = state.partitions || !shows.includes('epoch') || scene.new === 'epoch' ? [] : [...new Set(state.replicas.flatMap(r => r.log.map(c => c.epoch)))].sort((a, b) => a - b)
   return div('legend',
     uses('.acknowledged') && span('', span('good', '✓'), 'acknowledged'),
     uses('.lost') && span('', span('bad', bold('lost:')), 'acknowledged, but not on the leader'),
-    uses('.heart') && span('', span('heart', '♥'), 'sends heartbeats'),
+    uses('.heart') && span('', span('heart', '♥'), 'heartbeats arrive'),
     uses('.uncommitted') && part(scene, 'committed', '', span('cell uncommitted'), 'not committed'),
     uses('.mark') && (state.partitions ? part(scene, 'committed offset', 'bookmark', span('mark'), 'committed offset')
       : part(scene, 'high watermark', '', span('mark'), `high watermark: ${leader?.highWatermark}`)),
-    uses('.twice') && span('', span('bad', '2×'), 'processed twice'),
+    uses('.twice') && span('', span('bad', bold('1st, 2nd:')), 'processed twice'),
     epochs.map(epoch => span('', span(`cell epoch-${epoch % 3}`), `written in epoch ${epoch}`)))
 }
 
@@ -195,12 +202,12 @@ function drawGroup(scene, partitions) {
   const members = scene.state.members ?? [], all = members.map(m => m.processed).join('')
   const repeated = [...all].filter((record, i) => all.indexOf(record) !== i).join('')
   const logs = partitions.map((p, i) => div('box partition',
-    div('name', bold(`Partition ${i}`), p.owner !== '' && (part(scene, 'rebalance', '', `given to ${p.owner}`) || `given to ${p.owner}`)),
+    div('name', bold(`Partition ${i}`), p.owner !== '' && part(scene, 'rebalance', '', `assigned to ${p.owner}`)),
     drawLog({...scene, shows: scene.shows.filter(term => term !== 'epoch')}, p.log, p.committed, 'committed offset')))
   const consumers = members.map(m => div(`box client member ${m.crashed ? 'down' : ''}`,
-    div('name', bold(m.name), m.crashed && span('bad', m.inGroup ? 'crashed' : 'crashed and removed'), 'processed:'),
-    div('cells', m.processed ? drawCopies(m.processed, repeated) : 'nothing yet'),
-    m.holds !== '' && [div('name', 'read, but not processed:'), div('cells', drawCopies(m.holds))]))
+    div('name', bold(m.name), m.crashed && span('bad', m.inGroup ? 'crashed' : 'crashed and removed')),
+    div('work', m.processed ? ['has processed:', div('cells', drawCopies(m.processed, repeated, m.crashed ? '1st' : '2nd'))] : 'has processed nothing yet',
+      m.holds !== '' && ['has read, but not processed:', div('cells', drawCopies(m.holds))])))
   /** @type {Arrow[]} */
   const arrows = partitions.flatMap((p, i) => {
     const owner = members.findIndex(m => m.name === p.owner)
@@ -234,7 +241,8 @@ function drawArrows(picture, arrows) {
       shape('path', {d: `M${edge} ${end}l${out * head * 1.4} ${-head * 0.8}v${head * 1.6}z`})))
     if (blocked) labels.push(shape('g', {class: kind}, shape('text', {class: 'cross', x, y: end}, '✕')))
     if (arrows.findIndex(a => a.from === from && a.side === side) === i) {
-      labels.unshift(shape('text', {transform: `translate(${x} ${(start + end) / 2}) rotate(-90)`}, label))
+      const fromEnd = Math.max(Math.abs(end - start) / 2, blocked ? gutter * 1.4 : 0) // the label stays clear of the cross
+      labels.unshift(shape('text', {transform: `translate(${x} ${end + Math.sign(start - end) * fromEnd}) rotate(-90)`}, label))
     }
   }
   return [...lines, ...labels]

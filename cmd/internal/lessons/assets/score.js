@@ -34,6 +34,7 @@ function loadWork() {
 
 let work = loadWork()
 let storageWorks = true
+const noStorage = 'This browser does not keep your answers, so save your score before you close or reload the page.'
 
 function storeWork() {
   try {
@@ -42,6 +43,7 @@ function storeWork() {
     storageWorks = false
   }
 }
+storeWork() // so that the first page can warn a student whose browser has no storage
 
 /** @param {Lesson} lesson */
 const questionsOf = lesson => lesson.screens.flatMap(s => s.question ?? [])
@@ -94,6 +96,6 @@ function drawScore(redraw) {
       element('td', {}, scoreOf([lesson]), lesson.task && `, task ${work.tasks[lesson.id] ? 'done' : 'open'}`)))),
     div('row', element('label', {}, 'Your name ', name), element('button', {id: 'save', className: 'primary', onclick: saveScore}, 'Save as a file')),
     element('p', {className: 'note'}, 'Your first answer to each question counts. To hand in your score, save the file and send it to your teacher. ',
-      storageWorks ? 'Your answers stay in this browser.' : 'This browser does not keep your answers, so save before you close or reload the page.'),
+      storageWorks ? 'Your answers stay in this browser.' : noStorage),
     element('button', {id: 'erase', className: 'link', onclick: erase}, 'Erase my answers'))
 }
