@@ -93,8 +93,8 @@ func logLesson() Lesson {
 		},
 		screen{
 			Title: "Only some records are safe to show",
-			Text:  "A record is *committed* once every replica in the ISR has it. A to E are committed, and F is not.",
-			Note:  "Kafka also requires a smallest size of the ISR, which is 1 by default. Lesson 3 returns to that.",
+			Text:  "A record is *committed* once every replica in the ISR has it. Consumers get only committed records, here A to E.",
+			Note:  "The ISR must also have a minimum size, which is 1 by default. Lesson 3 returns to that.",
 			facts: "committed=ABCDE log1=ABCDEF log3=ABCDE isr=123", hides: []string{"producer"},
 		},
 		screen{

@@ -22,7 +22,8 @@ func uncleanLesson() Lesson {
 		screen{
 			Title: "Then the leader crashes",
 			Text:  "No replica is running, so there is no leader. The partition is *offline*: it cannot be written or read.",
-			facts: "broker1=killed broker2=stopped leader=-1 unclean=false",
+			Note:  "The epoch also rises when a partition goes offline.",
+			facts: "broker1=killed broker2=stopped leader=-1 epoch=1 unclean=false",
 			Question: ask("Broker 2 starts again. With Kafka's default settings, what does the controller do?", "Recall the rule for elections from lesson 2.",
 				wrong("It elects broker 2", "Broker 2 had left the ISR, and lacks C and D. Electing it would lose them."),
 				wrong("It gives C and D to broker 2", "The controller stores no records. Only broker 1 has C and D."),
@@ -56,7 +57,6 @@ func uncleanLesson() Lesson {
 		screen{
 			Title: "The shop can sell again",
 			Text:  "Broker 2 leads, and E takes offset 2, which used to belong to C.",
-			Note:  "The epoch also rises when a partition goes offline.",
 			facts: "leader=2 log2=ABE E=acknowledged", hides: []string{"lost"},
 		},
 		screen{

@@ -71,7 +71,7 @@ function drawBroker(scene, replica) {
   const {state, shows} = scene, running = replica.process === 'running', leads = replica.leads && shows.includes('leader')
   const log = drawLog(scene, replica.log, leads ? replica.highWatermark : -1, 'high watermark')
   if (replica.truncated && shows.includes('truncates')) {
-    log.append(span('slot removed', part(scene, 'truncates', 'bad', 'truncated'), div('cells', [...replica.truncated].map(record => span('cell alarm deleted', record)))))
+    log.append(span('slot removed', part(scene, 'truncates', 'bad', 'truncated'), div('cells', [...replica.truncated].map(record => span('cell alarm', record)))))
   }
   if (!shows.includes('partition')) return div('box bare', log)
   if (!shows.includes('broker')) return div('box', div('name', bold(part(scene, 'partition', '', 'Partition'))), log)
