@@ -32,6 +32,7 @@ func TestPlayground(t *testing.T) {
 	require.Less(t, program.Size(), int64(12<<20))
 
 	t.Run("viewer", func(t *testing.T) { failOverInViewer(t, dir) })
+	t.Run("example", func(t *testing.T) { runExampleInViewer(t, dir) })
 	t.Run("tasks", func(t *testing.T) { solveTasks(t, dir) })
 }
 
@@ -117,7 +118,15 @@ func failOverInViewer(t *testing.T, dir string) {
 	p.requireLegible(screens[0], "failed-over")
 	saved := file(t, p.download(func() { p.press("s") }), screens[0])
 	require.Contains(t, saved.text("#say"), "becomes the leader")
+	p.requireRequestsBelow(site)
+}
 
+// runExampleInViewer has a tab of its own, because a tab has a time limit and a reload runs the example again.
+func runExampleInViewer(t *testing.T, dir string) {
+	site, release := servePlayground(t, dir, true)
+	release()
+	p := open(t, site+"playground.html", screens[0])
+	p.waitFor("#bootstrap", "runs in this tab")
 	p.choose("failover")
 	p.waitFor("#chapters", "Normal write")
 	p.press(kb.End)
@@ -125,7 +134,12 @@ func failOverInViewer(t *testing.T, dir string) {
 	require.False(t, evaluate[bool](p, "!!document.getElementById('download')"))
 	p.do(chromedp.Reload())
 	p.waitFor("#chapters", "Normal write")
-	for _, address := range p.requested() {
-		require.True(t, strings.HasPrefix(address, site), address)
+	p.requireRequestsBelow(site)
+}
+
+func (t *tab) requireRequestsBelow(site string) {
+	t.t.Helper()
+	for _, address := range t.requested() {
+		require.True(t.t, strings.HasPrefix(address, site), address)
 	}
 }
