@@ -120,17 +120,7 @@ func TestLessons(t *testing.T) {
 func openCourse(t *testing.T, address string, s screen) *tab {
 	p := open(t, address, s)
 	evaluate[bool](p, "localStorage.clear(), work = loadWork(), draw(), true")
-	p.skipPainting()
 	return p
-}
-
-func keepsScreenshots() bool { return flag.Lookup("test.artifacts").Value.String() == "true" }
-
-// skipPainting makes the page transparent, which saves CPU time. Its layout and its response to input stay the same.
-func (t *tab) skipPainting() {
-	if !keepsScreenshots() {
-		evaluate[string](t, "document.body.style.opacity = '0'")
-	}
 }
 
 func (t *tab) waitForStep(address string) {
@@ -191,7 +181,6 @@ func takeCourse(t *testing.T, address string, s screen, knows func(n int) bool) 
 				p.do(chromedp.Reload())
 				p.waitForStep(step.Address)
 				require.Equal(t, verdict+choice.Why, p.text("#feedback"), "after a reload")
-				p.skipPainting()
 			}
 		}
 		if strings.HasSuffix(step.Address, "/summary") {
@@ -251,7 +240,7 @@ func (t *tab) savedScore() string {
 // scrolling. With -artifacts, it keeps a screenshot.
 func (t *tab) requireReadable(s screen, name string) {
 	t.t.Helper()
-	if keepsScreenshots() {
+	if flag.Lookup("test.artifacts").Value.String() == "true" {
 		t.screenshot(name)
 	}
 	problems := evaluate[[]string](t, fmt.Sprintf(`((least, mayScroll) => {
