@@ -30,19 +30,22 @@ func (c *conn) updateTopic(ctx context.Context, r *request) (*remoting.Frame, er
 	case t.Perm < 0 || t.Perm > 7:
 		return nil, r.malformed("the permission is %d; use 2 for writing, 4 for reading or 6 for both", t.Perm)
 	}
-	info, err := c.g.store.refresh(ctx, topic) // Kafka's tools may have deleted it
+	_, err := c.g.store.refresh(ctx, topic) // Kafka's tools may have deleted it
 	if errors.Is(err, errNoTopic) {
-		info, err = c.g.store.ensure(ctx, topic, queues)
+		_, err = c.g.store.ensure(ctx, topic, queues)
 	}
 	if err == nil {
 		err = c.g.store.grow(ctx, topic, queues)
 	}
 	for err == nil { // the broker that is asked may not know the new queues yet
-		if info, err = c.g.store.refresh(ctx, topic); err == nil && len(info.leaders) >= int(queues) {
-			return nil, c.g.settings.setTopic(ctx, topic, info, t)
-		} else if err == nil {
-			err = clock.Sleep(ctx, retryBackoff)
+		info, refreshErr := c.g.store.refresh(ctx, topic)
+		if refreshErr != nil {
+			return nil, refreshErr
 		}
+		if len(info.leaders) >= int(queues) {
+			return nil, c.g.settings.setTopic(ctx, topic, info, t)
+		}
+		err = clock.Sleep(ctx, retryBackoff)
 	}
 	return nil, err
 }

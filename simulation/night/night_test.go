@@ -47,3 +47,13 @@ func TestReadRunList(t *testing.T) {
 		require.ErrorContains(t, err, "seeds:2: want a test")
 	}
 }
+
+func TestRotation_GivesEachTestSeedsOfEveryRemainder(t *testing.T) {
+	for divisor := uint64(2); divisor <= 6; divisor++ {
+		seen := map[run]bool{}
+		for r := range runsInRotation(10_000, 300) {
+			seen[run{r.test, r.seed % divisor}] = true
+		}
+		require.Len(t, seen, len(slices.Compact(slices.Sorted(slices.Values(tests))))*int(divisor))
+	}
+}

@@ -21,8 +21,12 @@ func (r run) command() string {
 	return fmt.Sprintf("go run ./cmd/brokersim test ./simulation -run '^%s$' -seed %d -seeds 1", r.test, r.seed)
 }
 
-// tests are run in rotation. Their count is prime, so that no test gets only seeds with a common property, such as even ones.
-var tests = []string{"TestSimulation", "TestGroups", "TestTransactions", "TestMoves", "TestConsumerGroups", "TestShareGroups", "TestSecurity", "TestRocketMQ"}
+// tests are run in rotation. Three of them stand twice to make the count prime, so that no test gets only seeds with a
+// common property, such as even ones.
+var tests = []string{
+	"TestSimulation", "TestGroups", "TestTransactions", "TestMoves", "TestConsumerGroups", "TestShareGroups", "TestSecurity", "TestRocketMQ",
+	"TestSimulation", "TestGroups", "TestTransactions",
+}
 
 func runsInRotation(first, seeds uint64) iter.Seq[run] {
 	return func(yield func(run) bool) {
