@@ -56,9 +56,11 @@ func (r *run) questionFor(e brokersim.Event) *question {
 	case e.Kind == event.GroupMemberReplaced && r.now.at("groups", group, "state") == "Stable":
 		return choice(memberOf(e)+" restarts with the same instance id. What does the group do?", "It gives the partitions back",
 			"It rebalances once", "It rejects the new process")
+	case e.Kind == event.GroupMemberRevoking || e.Kind == event.GroupStable && r.awaitingSecondRound(group) != nil:
+		return r.stopQuestion(group, false) // this step already shows that the other partitions keep their owners
 	case e.Kind == event.SessionExpired:
 		return choice(fmt.Sprintf("Broker %d sends no heartbeats. What does the coordinator do?", payload.Of[payload.Registration](e.Data).Broker),
-			"It gives up on it after a timeout", "It gives up on it at once", "It waits until it returns")
+			"It waits for a timeout", "It acts at once", "It waits forever")
 	case e.Part < 0 || r.now.at("parts", name) == nil:
 		return nil
 	}

@@ -31,7 +31,7 @@ func (r *run) explainEvent(l *line, e brokersim.Event) {
 		}
 	case event.CoordinatorKilled, event.CoordinatorPowerOff:
 		why = r.now.coordinatorLossText()
-		if len(child(tree(r.now), "groups")) > 0 && r.now["active"] == nil {
+		if len(child(tree(r.now), "groups")) > 0 && !r.now.canDecide() {
 			l.Kafka = "There groups could still rebalance, because brokers keep track of the members. Here the coordinator does."
 		}
 	case event.ClientKilled:
@@ -86,28 +86,45 @@ func (s state) isUp(kind, id string) bool {
 	return brokersim.Process(process).Up()
 }
 
-// countUp returns how many brokers or coordinator nodes are up, and how many there are.
-func (s state) countUp(kind string) (up, all int) {
-	for id := range child(tree(s), kind) {
-		if all++; s.isUp(kind, id) {
-			up++
+// countVoters returns how many coordinator nodes run and are not isolated, and how many nodes there are.
+func (s state) countVoters() (voters, all int) {
+	for id := range child(tree(s), "nodes") {
+		if all++; s.at("nodes", id, "process") == string(brokersim.Running) && !s.isIsolated("coordinator-"+id) {
+			voters++
 		}
 	}
-	return up, all
+	return voters, all
+}
+
+// canDecide reports whether the coordinator has an active node and a majority. No event tells when an active node steps
+// down for lack of a majority.
+func (s state) canDecide() bool {
+	voters, all := s.countVoters()
+	return s["active"] != nil && 2*voters > all
+}
+
+// anyUp reports whether some broker or coordinator node is up.
+func (s state) anyUp(kind string) bool {
+	for id := range child(tree(s), kind) {
+		if s.isUp(kind, id) {
+			return true
+		}
+	}
+	return false
 }
 
 func (s state) coordinatorLossText() string {
-	nodes, all := s.countUp("nodes")
+	nodes, all := s.countVoters()
 	text := "The other nodes are a majority, and will elect a new active node. Metadata changes wait until then."
 	switch {
-	case nodes == 0:
+	case !s.anyUp("nodes"):
 		text = "No node of the coordinator is left, so the metadata cannot change."
 	case 2*nodes <= all:
 		text = fmt.Sprintf("With %d of %d nodes, the coordinator has no majority, so the metadata cannot change.", nodes, all)
 	case s["active"] != nil:
 		text = "It was not the active node, and the others are still a majority, so decisions go on."
 	}
-	if brokers, _ := s.countUp("brokers"); brokers > 0 {
+	if s.anyUp("brokers") {
 		text += " Running brokers keep their roles."
 	}
 	return text

@@ -110,7 +110,7 @@ func (r *run) movesText(id string) string {
 			byWay[way] = append(byWay[way], part)
 		}
 	}
-	var sentences, unowned []string
+	var sentences []string
 	moved := 0
 	for _, way := range slices.Sorted(maps.Keys(byWay)) {
 		parts := slices.Sorted(slices.Values(byWay[way]))
@@ -119,20 +119,25 @@ func (r *run) movesText(id string) string {
 	if len(sentences) > 2 {
 		sentences = []string{fmt.Sprintf("%d partitions move to other members.", moved)}
 	}
-	for _, part := range slices.Sorted(maps.Keys(r.ownershipOf(id).last)) {
-		if owners[part] == nil && r.isCooperative(id) {
-			unowned = append(unowned, part)
-		}
-	}
-	if unowned != nil {
+	if unowned := r.awaitingSecondRound(id); unowned != nil {
 		sentences = append(sentences, fmt.Sprintf("Nobody gets %s yet: a cooperative rebalance moves a partition in a second round, after its old owner has revoked it.", listText(unowned)))
 	}
 	return strings.Join(sentences, " ")
 }
 
-func (r *run) isCooperative(group string) bool {
-	meta := r.groupMetadata(group)
-	return meta != nil && strings.Contains(meta.Protocol, "cooperative")
+// awaitingSecondRound returns the partitions that a cooperative rebalance has taken from a member, and has not yet
+// given to another. A partition whose owner has left needs no second round.
+func (r *run) awaitingSecondRound(id string) (parts []string) {
+	if meta := r.groupMetadata(id); meta == nil || !strings.Contains(meta.Protocol, "cooperative") {
+		return nil
+	}
+	for part, last := range r.ownershipOf(id).last {
+		if r.now.at("groups", id, "owners", part) == nil && r.now.at("parts", part) != nil && r.now.hasMember(id, last.(string)) {
+			parts = append(parts, part)
+		}
+	}
+	slices.Sort(parts)
+	return parts
 }
 
 // listText returns "a", "a and b" or "a, b and c". It counts a longer list of partitions.

@@ -56,16 +56,16 @@ func (r *run) silencePatch(e brokersim.Event, ms float64) tree {
 // isSilent reports whether an active coordinator waits in vain for a broker's heartbeats. It does not wait for a broker
 // whose port refuses connections.
 func (s state) isSilent(broker string) bool {
-	if as := s.at("brokers", broker, "as"); s["active"] == nil || as != string(brokersim.Unfenced) && as != string(brokersim.ShuttingDown) {
+	if as := s.at("brokers", broker, "as"); as != string(brokersim.Unfenced) && as != string(brokersim.ShuttingDown) {
 		return false
 	}
 	process := s.at("brokers", broker, "process")
-	return process == string(brokersim.Paused) || process == string(brokersim.Off) || s.isIsolated(broker)
+	return (process == string(brokersim.Paused) || process == string(brokersim.Off) || s.isIsolated("broker-"+broker)) && s.canDecide()
 }
 
-func (s state) isIsolated(broker string) bool {
+func (s state) isIsolated(node string) bool {
 	for _, fault := range child(tree(s), "faults") {
-		if f := fault.(tree); f["isolates"] == true && f["node"] == "broker-"+broker {
+		if f := fault.(tree); f["isolates"] == true && f["node"] == node {
 			return true
 		}
 	}

@@ -38,6 +38,12 @@ function faultWords(state, end) {
   return Object.entries(faultLooks).find(([type]) => own.some(fault => fault.type === type))?.[1][0] ?? (own.length ? 'faulty' : '')
 }
 
+/** Returns why the coordinator cannot decide, or ''. No line says when an active node steps down for lack of a majority. @param {State} state */
+function quorumProblem(state) {
+  const nodes = Object.keys(state.nodes), voters = nodes.filter(id => state.nodes[id].process === 'running' && faultWords(state, `coordinator-${id}`) !== 'isolated')
+  return !state.active ? 'no active node' : 2 * voters.length > nodes.length ? '' : 'no majority'
+}
+
 /** Draws the sign of a broker that is paused, or whose disk has a fault. @param {State} state  @param {Card} card */
 function drawBrokerSign(state, {broker, y}) {
   if (state.brokers[broker].process === 'paused') return faultSign(brokerX + 1, y + 5, 'paused', `broker ${broker} is paused`)

@@ -224,8 +224,9 @@ function drawBroker(view, card) {
 /** Draws the coordinator's nodes, and what it has decided for the partition in focus. @param {View} view */
 function drawQuorum({state, focus, hiddenBrokers}) {
   let x = cellX + 2
+  const problem = quorumProblem(state)
   const nodes = Object.entries(state.nodes).map(([id, node], _, all) => {
-    const ill = node.process === 'running' ? faultWords(state, `coordinator-${id}`) : node.process, active = state.active === id
+    const ill = node.process === 'running' ? faultWords(state, `coordinator-${id}`) : node.process, active = state.active === id && !problem
     const name = all.length > 3 && !active ? id : `node ${id}`, text = name + (ill ? `: ${ill}` : active ? `: active, term ${state.term}` : '')
     const width = widthOf(text, '') + 16, left = x
     x += width + 5
@@ -235,7 +236,7 @@ function drawQuorum({state, focus, hiddenBrokers}) {
   const part = state.parts[focus], room = brokerEnd - 14 - x
   const facts = part ? [`${focus}: leader ${part.leader < 0 ? 'none' : part.leader}`, `epoch ${part.epoch}`, `ISR {${part.isr}}`] : []
   while (facts.length && widthOf(facts.join(', '), 's') > room) facts.pop()
-  const note = !state.active ? 'no active node' : hiddenBrokers ? `${plural(hiddenBrokers, 'broker')} not shown` : facts.join(', ')
+  const note = problem || (hiddenBrokers ? `${plural(hiddenBrokers, 'broker')} not shown` : facts.join(', '))
   return shape('g', {id: 'quorum'}, box(brokerX, 0, brokerEnd - brokerX, 34, 'card'), fitted(brokerX + 11, 22, 'b n', 'Coordinator (controller)', 174), nodes,
-    note && room > 40 && fitted(brokerEnd - 12, 21.5, state.active ? 'e m' : 'e b r', note, room))
+    note && room > 40 && fitted(brokerEnd - 12, 21.5, problem ? 'e b r' : 'e m', note, room))
 }

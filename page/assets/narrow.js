@@ -12,9 +12,9 @@ function endsOf({kind, broker, from, client}) {
 /** Draws the coordinator in two lines, and below it a session timeout or a message. @param {View} view */
 function drawNarrowQuorum(view) {
   const {state, focus} = view, part = state.parts[focus], nodes = Object.values(state.nodes), message = view.messages.find(m => m.kind in messageLooks)
-  const up = `${nodes.filter(isUp).length} of ${nodes.length} up`, silent = Object.keys(state.silent ?? {})[0]
+  const up = `${nodes.filter(isUp).length} of ${nodes.length} up`, silent = Object.keys(state.silent ?? {})[0], problem = quorumProblem(state)
   return shape('g', {id: 'quorum'}, box(0, 0, narrowWidth, 44, 'card'), label(10, 18, 'b n', 'Coordinator'),
-    label(narrowWidth - 10, 18, state.active ? 'e m' : 'e b r', state.active ? `node ${state.active} active, ${up}` : `no active node, ${up}`),
+    label(narrowWidth - 10, 18, problem ? 'e b r' : 'e m', `${problem || `node ${state.active} active`}, ${up}`),
     part && fitted(10, 36, 'm', `${focus}: leader ${part.leader < 0 ? 'none' : part.leader}, epoch ${part.epoch}, ISR {${part.isr}}`, narrowWidth - 20),
     silent ? drawTimeout(view, silent, 12, 59, silent.replace('client-', '').replace('broker-', 'broker '))
       : message && drawPill(narrowWidth / 2, 59, `${messageLooks[message.kind][0]}: ${endsOf(message)}`.slice(0, 48), messageLooks[message.kind][1]))

@@ -53,6 +53,15 @@ function liveLine() {
   return held?.line ?? (newest && fault >= 0 ? summaryOf(fault, newest) : newest)
 }
 
+/** Returns a broker whose newest record the leader of a later epoch lacks. That counts as a loss only once it is truncated. @param {Part} part */
+function divergedBroker({logs = {}, leader, epoch}) {
+  const led = logs[leader]
+  return led && Object.keys(logs).find(broker => {
+    const last = logs[broker].end - 1, its = epochAt(logs[broker].epochs, last) ?? epoch
+    return last >= Math.max(led.start, logs[broker].start) && its < epoch && (last >= led.end || epochAt(led.epochs, last) !== its)
+  })
+}
+
 /** Returns a line that says what has come of a fault by now. @param {number} fault  its index  @param {Line} newest  the newest step  @returns {Line} */
 function summaryOf(fault, newest) {
   const {state, lines, narrated, partitions} = liveRun, lostIn = (/** @type {State['score']} */ score) => score?.find(count => count.label === 'lost')?.n ?? 0
@@ -70,10 +79,13 @@ function summaryOf(fault, newest) {
         : elected.length > 1 ? `${elected.length} partitions have new leaders`
           : elected.length ? `Broker ${state.parts[elected[0]].leader} now leads ${elected[0]}` : undefined
   if (!step && newest === lines[fault]) return newest
+  const caused = elections.find(line => liveRun.rootOf(liveRun.indexOf(line.n)) === fault) // the others follow from earlier faults
+  const diverged = partitions.map(name => divergedBroker(state.parts[name])).find(Boolean)
   const why = [
-    `${lines[fault].step}.`, elections.length > 0 && `A new leader was elected ${formatDuration(elections[0].ms - lines[fault].ms)} later.`,
-    behind.length ? `${about(behind, 'has', 'have')} a replica outside the ISR.` : 'Every replica is in sync.',
-    lost > 0 ? 'Press F to see what was lost.' : 'No acknowledged record has been lost since.',
+    `${lines[fault].step}.`, caused && `A new leader was elected ${formatDuration(caused.ms - lines[fault].ms)} later.`,
+    behind.length ? `${about(behind, 'has', 'have')} a replica outside the ISR.` : 'Every replica is in the ISR.',
+    lost > 0 ? 'Press F to see what was lost.' : diverged ? `Broker ${diverged} has records that the new leader lacks.`
+      : `No ${lostIn(state.score) > 0 ? 'further ' : ''}acknowledged record is lost.`,
   ].filter(Boolean).join(' ')
   return {n: newest.n, ms: newest.ms, cause: lines[fault].n, kind: 'summary', part: orphans[0] ?? short[0] ?? elected[0], step: step ?? newest.step, why}
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim"
 )
@@ -83,4 +84,38 @@ func TestAGroupsPartitionsStopAndMove(t *testing.T) {
 	require.Zero(t, count(".still"))
 	require.Equal(t, 3, count(".owned[data-owner=bob] .route"))
 	p.requireLegible(screens[0], "moved")
+}
+
+// A summary says only what is true of its own fault, and does not call records safe that only a replaced leader has.
+func TestALiveSummary_AfterSeveralFaults(t *testing.T) {
+	c, s, _ := serve(t, brokersim.BrokerConfig("unclean.leader.election.enable=true"))
+	p := open(t, s.URL(), screens[0])
+	p.waitFor("#status", "live")
+	old, followers := c.Leader("orders", 0), c.Followers("orders", 0)
+	for _, b := range followers {
+		require.NoError(t, b.Kill())
+		require.NoError(t, c.Wait(t.Context(), brokersim.NotInISR("orders", 0, b.ID())))
+	}
+	client, err := kgo.NewClient(kgo.SeedBrokers(c.Addrs()...), kgo.DefaultProduceTopic("orders"), kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite())
+	require.NoError(t, err)
+	defer client.Close()
+	require.NoError(t, client.ProduceSync(t.Context(), kgo.StringRecord("only on the old leader")).FirstErr())
+	require.NoError(t, old.Kill())
+	require.NoError(t, followers[1].Start())
+	p.waitFor("#why", fmt.Sprintf(`^Broker %d is started\..* Broker %d has records that the new leader lacks\.$`, followers[1].ID(), old.ID()))
+	ofFirstFault := evaluate[string](p, "summaryOf(liveRun.lines.findIndex(line => line.kind === 'broker.killed'), liveRun.lastStep()).why")
+	require.NotContains(t, ofFirstFault, "A new leader was elected", "the election has another cause")
+}
+
+func TestACoordinatorWithoutAMajorityHasNoActiveNode(t *testing.T) {
+	c, s, _ := serve(t)
+	p := open(t, s.URL(), screens[0])
+	p.waitFor("#quorum", "active, term")
+	active := c.Coordinator().Active()
+	for _, node := range c.Coordinator().Nodes() {
+		if node != active {
+			require.NoError(t, node.Kill())
+		}
+	}
+	p.waitFor("#quorum", "^(?!.*active, term).*no (majority|active node)$")
 }
