@@ -58,7 +58,7 @@ func Run(ctx context.Context, out io.Writer, opts ...brokersim.Option) (story.Ou
 	narrator.Say("the isolated leader accepted %d orders and could acknowledge none: its log ends at %d, its high watermark stays at %d",
 		refused, logEnd(c, old), c.Partition(story.Topic, 0).HighWatermark)
 
-	narrator.Chapter("New leader", "meanwhile another replica leads; 100 orders reach it")
+	narrator.Chapter("Second client", "meanwhile a second client has 100 orders for the other brokers")
 	if err := c.Wait(ctx, brokersim.NewLeader(story.Topic, 0, old.ID())); err != nil {
 		return nil, err
 	}

@@ -94,6 +94,8 @@ func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim
 		if err := shop.PlaceAll(ctx, 10); err != nil {
 			return 0, err
 		}
+	} else if c.Leader(story.Topic, 0) == nil {
+		narrator.Say("broker %d is back, but %s-0 has no leader: the broker lacks committed records.", follower.ID(), story.Topic)
 	}
 
 	narrator.Chapter("Recovery", "the old leader returns")
