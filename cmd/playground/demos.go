@@ -8,7 +8,7 @@ import (
 
 const title = "The playground"
 
-// demos returns the examples that need no directory.
+// demos returns the examples of the viewer's menu that need no directory.
 func demos() []examples.Example {
-	return slices.DeleteFunc(slices.Clone(examples.All), func(e examples.Example) bool { return e.Name == "restart-from-disk" })
+	return slices.DeleteFunc(examples.Drawn(), func(e examples.Example) bool { return e.Name == "restart-from-disk" })
 }
