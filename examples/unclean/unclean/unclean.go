@@ -95,7 +95,7 @@ func runOnce(ctx context.Context, out io.Writer, allowed bool, opts ...brokersim
 			return 0, err
 		}
 	} else if c.Leader(story.Topic, 0) == nil {
-		narrator.Say("broker %d is back, but %s-0 has no leader: the broker lacks committed records.", follower.ID(), story.Topic)
+		narrator.Say("broker %d is back, but may not lead: it lacks committed records", follower.ID())
 	}
 
 	narrator.Chapter("Recovery", "the old leader returns")
