@@ -105,14 +105,19 @@ func (m *lifecycleManager) isRegistered(epoch int64) bool {
 // broker followed them, it would delete every topic that they do not know.
 var errLogLost = fmt.Errorf("%w: the coordinator nodes have lost their log, or are another cluster's", metadata.ErrInconsistentClusterID)
 
-// requestRegistration sends BrokerRegistration until the coordinator accepts it. While another process is registered
-// under the same id, it retries for a few session timeouts, which is long enough for the session of a dead process to
-// expire. With Strict it retries for at least a minute, as Kafka does.
-func (m *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.BrokerRegistrationResponse, error) {
+// duplicateTimeout returns how long a broker retries while another process is registered under its id. A few session
+// timeouts are enough for the session of a dead process to expire. With Strict it is at least a minute, as in Kafka.
+func (m *lifecycleManager) duplicateTimeout() time.Duration {
 	timeout := 5 * m.cfg.config().SessionTimeout
 	if m.cfg.config().Strict {
-		timeout = max(timeout, time.Minute)
+		return max(timeout, time.Minute)
 	}
+	return timeout
+}
+
+// requestRegistration sends BrokerRegistration until the coordinator accepts it, or has rejected it as a duplicate for
+// longer than duplicateTimeout.
+func (m *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.BrokerRegistrationResponse, error) {
 	var rejected time.Time
 	for {
 		resp, err := m.channel.Do(ctx, m.request())
@@ -132,7 +137,7 @@ func (m *lifecycleManager) requestRegistration(ctx context.Context) (*kmsg.Broke
 		case rejected.IsZero():
 			rejected = now
 			m.cfg.Logger.Info("another process is registered under this id; trying again", "id", m.cfg.ID)
-		case now.Sub(rejected) > timeout:
+		case now.Sub(rejected) > m.duplicateTimeout():
 			return nil, fmt.Errorf("registering broker %d: %w: another broker with this id is running", m.cfg.ID, err)
 		}
 		if err := clock.Sleep(ctx, m.cfg.config().HeartbeatInterval/4); err != nil {

@@ -64,7 +64,7 @@ func TestEventTracker_ChecksAndSummarizesEvents(t *testing.T) {
 	}
 	require.Equal(t, eventSummary{
 		unclean: map[brokersim.TopicPartition]bool{{Topic: "orders"}: true}, created: map[string]time.Time{"orders": now},
-		deleted: map[string]bool{"bills": true}, formed: map[string]time.Time{"billing": now},
+		extended: map[string]time.Time{}, deleted: map[string]bool{"bills": true}, formed: map[string]time.Time{"billing": now},
 		ended: map[string][]sessionEnd{"billing": {{"ann", now}, {"bob", now}}},
 	}, total(
 		at(event.TopicCreated, "orders", nil),
