@@ -22,16 +22,12 @@ func rocketMQAbandoned(e Event) string {
 }
 
 func rocketMQSubscriptionsDiffer(e Event) string {
-	wish := func(key string) string {
+	subscription := func(key string) string {
 		if e.Data[key] == "" {
 			return "does not subscribe to it"
 		}
 		return fmt.Sprintf("subscribes to the tags %v", e.get(key))
 	}
 	return fmt.Sprintf("the members of RocketMQ group %v disagree about %s, so the group misses messages: %v %s, and %v %s; give each subscription its own group",
-		e.get("group"), e.Topic, e.get("client"), wish("tags"), e.get("other"), wish("otherTags"))
-}
-
-func init() {
-	rules[RocketMQSubscriptionsDiffer] = always("The members of a group divide the queues, and RocketMQ filters all of them by one subscription. So every member must have the same topics and tags.")
+		e.get("group"), e.Topic, e.get("client"), subscription("tags"), e.get("other"), subscription("otherTags"))
 }

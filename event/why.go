@@ -138,6 +138,8 @@ var rules = map[Kind]func(Event) string{
 	RocketMQKilled:     always("Messages and offsets are in replicated topics. Only the lists of members and their locks end with the gateway."),
 	RocketMQStarted:    always("The gateway reads the delayed and half messages from their topic. Clients register again with their next heartbeat."),
 
+	RocketMQSubscriptionsDiffer: always("The members of a group divide the queues, and RocketMQ filters all of them by one subscription. So every member must have the same topics and tags."),
+
 	LogRecovered:  recoveryRule,
 	LogDamaged:    always("Every batch has a checksum, so damage is detected before the record is returned to a reader."),
 	LogTruncated:  always("The leader's log has different records at these offsets, or none. The removed records were never committed, unless the election was unclean."),

@@ -95,6 +95,15 @@ func TestCheck_FailsIfTheRunnerDoes(t *testing.T) {
 	require.ErrorContains(t, err, "not a result")
 }
 
+func TestCheck_FailsIfTheClusterOfAListedTestIsBroken(t *testing.T) {
+	want, err := read("requests A 1\n", "failed: a reason\n\tA#fails[1]\n", "")
+	require.NoError(t, err)
+	err = check(want, t.Output(), func([]string, bool) (results, error) {
+		return parseResults("broken\tbrokersim has exited\nfailed\tA#fails[1]\t1\t\n")
+	})
+	require.EqualError(t, err, "brokersim has exited")
+}
+
 func TestLists_MistakesAreRejected(t *testing.T) {
 	for _, c := range []struct{ classes, differences, only, message string }{
 		{"requests A\n", "", "", "classes.txt:1: write a suite"},

@@ -103,10 +103,14 @@ func eachLine(dir fs.FS, name string, read func(line string) error) error {
 	return nil
 }
 
-// parseResults reads the output of Run.java.
+// parseResults reads the output of Run.java. A cluster that has crashed or violated an invariant is an error, so that
+// neither a rerun nor a line in differences.txt can hide it.
 func parseResults(output string) (results, error) {
 	got := results{}
 	for line := range strings.Lines(output) {
+		if why, broken := strings.CutPrefix(line, "broken\t"); broken {
+			return nil, errors.New(strings.TrimSpace(why))
+		}
 		fields := strings.SplitN(strings.TrimRight(line, "\r\n"), "\t", 4)
 		if len(fields) != 4 || !slices.Contains([]outcome{passed, wording, failed}, outcome(fields[0])) {
 			return nil, fmt.Errorf("the adapter printed %q, which is not a result", line)

@@ -23,9 +23,9 @@ type progress struct {
 	resets map[groupQueue]int64 // the offsets of a reset that no consumer has been told yet
 	pulled map[groupQueue]int64 // the offset after the last pull
 
-	period            int64 // counts ratePeriod since 1970
-	current, previous map[flow]int64
-	totals            [2]int64 // sent and pulled messages
+	period                 int64 // counts ratePeriod since 1970
+	current, previous      map[flow]int64
+	sentTotal, pulledTotal int64 // messages since the start
 }
 
 // A flow is the messages that are sent to a topic, or those that a group pulls. Without a name it is all of them.
@@ -60,12 +60,12 @@ func (p *progress) notePull(at groupQueue, next int64, count int, now time.Time)
 		clear(p.pulled)
 	}
 	p.pulled[at] = next
-	p.totals[1] += int64(count)
+	p.pulledTotal += int64(count)
 	p.count(flow{true, at.group}, count, now)
 }
 
 func (p *progress) noteSend(topic string, count int, now time.Time) {
-	p.totals[0] += int64(count)
+	p.sentTotal += int64(count)
 	p.count(flow{false, topic}, count, now)
 }
 

@@ -30,7 +30,7 @@ func unsupported(code int32) error {
 		what, why = "RocketMQ pop consumption", "it is not supported; let the clients balance the queues, which is their default"
 	case 324, 325:
 		what, why = "RocketMQ request and reply", "it is not supported; send the reply to an ordinary topic"
-	case 370:
+	case remoting.RecallMessage:
 		what, why = "the recall of a RocketMQ message", "it is not supported; let the consumer ignore the message"
 	}
 	return &rejection{remoting.NotSupported, what, why}

@@ -97,7 +97,7 @@ func checkProperties(p remoting.Properties) error {
 		return unsupported(324)
 	}
 	if _, ok := p[timerRecallProperty]; ok {
-		return unsupported(370)
+		return unsupported(remoting.RecallMessage)
 	}
 	for name := range p {
 		if strings.HasPrefix(name, headerPrefix) {

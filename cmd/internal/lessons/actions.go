@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // An action changes the cluster or makes a client do something. Those of the clients are in producer.go and consumer.go.
@@ -35,7 +36,7 @@ func until(facts string) action {
 
 // settle gives the cluster time to contradict a screen which says that something does not happen.
 func settle() action {
-	return func(ctx context.Context, _ *stage) error { return pause(ctx, time.Second) }
+	return func(ctx context.Context, _ *stage) error { return clock.Sleep(ctx, time.Second) }
 }
 
 // replicateTo puts partition 0 on these brokers.

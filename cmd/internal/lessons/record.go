@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 const (
@@ -77,18 +78,9 @@ func (s *stage) await(ctx context.Context, facts string) (State, error) {
 		if err == nil {
 			err = state.check(facts)
 		}
-		if err == nil || pause(ctx, wait) != nil {
+		if err == nil || clock.Sleep(ctx, wait) != nil {
 			return state, err
 		}
-	}
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(d):
-		return nil
 	}
 }
 
@@ -123,7 +115,7 @@ func (t timeout) watch(ctx context.Context, s *stage, facts string) (*timer, err
 			break
 		}
 		last = now
-		if err := pause(ctx, 2*pollInterval); err != nil {
+		if err := clock.Sleep(ctx, 2*pollInterval); err != nil {
 			return nil, fmt.Errorf("the timeout has not run out: %w", err)
 		}
 	}

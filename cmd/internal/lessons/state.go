@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // A State is what a picture draws. assets/picture.js has the same types.
@@ -40,7 +41,7 @@ type Replica struct {
 	Epoch         int32             `json:"epoch"`
 	HighWatermark int64             `json:"highWatermark"` // 0 unless it leads
 	Log           []Cell            `json:"log"`
-	Truncated     string            `json:"truncated"` // the records that its log has had and no longer has
+	Truncated     string            `json:"truncated"` // the records that truncation has removed from its log
 	Blocked       bool              `json:"blocked"`
 	Isolated      bool              `json:"isolated"`
 }
@@ -81,7 +82,7 @@ func (s *stage) capture(ctx context.Context) (State, error) {
 			s.committed = now.Committed
 			return now, nil
 		}
-		if pause(ctx, pollInterval) != nil {
+		if clock.Sleep(ctx, pollInterval) != nil {
 			return State{}, cmp.Or(err, errors.New("the cluster's state keeps changing"))
 		}
 	}

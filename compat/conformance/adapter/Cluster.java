@@ -57,12 +57,13 @@ public final class Cluster implements ClusterInstance {
         if (config.isAutoStart()) start();
     }
 
-    /** Fails the test if the cluster has crashed or has violated one of its invariants. */
+    /** Fails the whole run if the cluster has crashed or has violated one of its invariants, whatever the test's outcome. */
     public void end() {
         if (up == null || stopped) return;
         try {
+            if (!up.isAlive()) throw Run.reportBroken(log, "brokersim has exited");
             JsonNode violations = up.violations();
-            if (!violations.isEmpty()) throw new AssertionError("brokersim violated its invariants: " + violations);
+            if (!violations.isEmpty()) throw Run.reportBroken(log, "brokersim violated its invariants: " + violations);
         } finally {
             stop();
         }

@@ -83,6 +83,12 @@ public final class Run implements TestExecutionListener {
         RESULTS.println(outcome + "\t" + method + number + "\t" + seconds + "\t" + detail.replaceAll("\\s+", " "));
     }
 
+    /** Prints a line that fails the whole run, and returns the error for the test. */
+    static AssertionError reportBroken(java.nio.file.Path log, String why) {
+        RESULTS.println("broken\t" + why.replaceAll("\\s+", " ") + "; its events are in " + log);
+        return new AssertionError(why);
+    }
+
     /** Returns the error with its cause, after the lines of the test that led to it. */
     private static String describe(Throwable error) {
         List<String> lines = Arrays.stream(error.getStackTrace()).filter(frame -> String.valueOf(frame.getFileName()).contains("Test."))

@@ -39,6 +39,8 @@ final class Up {
 
     JsonNode violations() { return call("invariants", null).get("violations"); }
 
+    boolean isAlive() { return process.isAlive(); }
+
     void kill() { process.destroyForcibly().onExit().join(); }
 
     private JsonNode call(String route, Object body) {

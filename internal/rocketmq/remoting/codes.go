@@ -24,6 +24,9 @@ const (
 	LitePull        = 361
 )
 
+// RecallMessage is the code of the request that cancels a timer message. The gateway rejects it.
+const RecallMessage = 370
+
 // Request codes that administrative tools send.
 const (
 	QueryByKey          = 12
