@@ -282,7 +282,7 @@ func TestTask5_BreakItLive(t *testing.T) {
 		p.press("h")
 		p.waitFor("#score", `[1-9]\d* lost`)
 		p.waitFor("#events", "ISR grows")
-		p.waitFor("#words", `acknowledged records? (is|are) lost .* Every replica is in sync`)
+		p.waitFor("#words", `acknowledged records? (is|are) lost .* Every replica is in the ISR`)
 		p.requireLegible(s, "healed")
 
 		saved := file(t, p.download(func() { p.press("s") }), s)
