@@ -26,6 +26,7 @@ type consumerTracker struct {
 	history func(group string) *history.Group // returns nil if the group has no history
 	notef   func(format string, args ...any)  // adds a line to the timeline of a Run; nil in other tests
 	hint    func(sentence string)             // keeps a possible cause for the case that the test fails
+	inRun   bool                              // the test is a Run, whose faults can reorder commits
 
 	mu      sync.Mutex
 	clock   int // logical clock that counts the commits

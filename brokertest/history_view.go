@@ -16,7 +16,8 @@ import (
 
 // CaughtUp returns a condition that holds when the group has committed past every record of these topics, and no
 // broker crash can undo that. Without topics, it takes those that the group consumes, and waits until there is one.
-// Markers and aborted records at the end of a log need no commit, but an open transaction must end first.
+// Markers and aborted records at the end of a log need no commit, but an open transaction must end first. In a [Run], a
+// delayed commit may move the group's offset back. The higher commit then still counts, until the records are read again.
 //
 //	c.Must(c.CaughtUp("billing"))
 func (c *C) CaughtUp(group string, topics ...string) brokersim.Cond {
@@ -131,16 +132,40 @@ func (t *consumerTracker) partitionView(group string, tp brokersim.TopicPartitio
 	return v
 }
 
-// start returns the offset at which auto.offset.reset has put a group in a partition, or 0 if it has committed since.
+// start returns an offset below which a group will read and commit nothing more in a partition, whatever its committed
+// offset is. That is where auto.offset.reset has put the group, or in a Run the commit that a delayed one has replaced.
 func (t *consumerTracker) start(group string, tp brokersim.TopicPartition) int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if p := t.group(group).partitions[tp]; p != nil && len(p.moves) > 0 {
-		if last := p.moves[len(p.moves)-1]; last.by == nil {
-			return last.offset
-		}
+	p := t.group(group).partitions[tp]
+	if p == nil || len(p.moves) == 0 {
+		return 0
+	}
+	if last := p.moves[len(p.moves)-1]; last.by == nil {
+		return last.offset
+	}
+	if t.inRun {
+		return p.replacedCommit()
 	}
 	return 0
+}
+
+// replacedCommit returns the highest commit of the partition's owner that the owner has itself replaced with a lower one,
+// although it still fetches beyond it. It returns 0 if there is none.
+func (p *trackedPartition) replacedCommit() (offset int64) {
+	last := p.moves[len(p.moves)-1]
+	if last.by != p.owner || p.owner.ended {
+		return 0
+	}
+	for _, m := range slices.Backward(p.moves) {
+		if m.by != p.owner {
+			break
+		}
+		if !m.uncertain && last.offset < m.offset && m.offset <= p.fetched {
+			offset = max(offset, m.offset)
+		}
+	}
+	return offset
 }
 
 func (t *consumerTracker) allReport(group string) bool {

@@ -65,7 +65,7 @@ func Start(tb TB, opts ...brokersim.Option) *C {
 	c.consumers = newConsumerTracker(c.histories.existing)
 	c.report = newReport(tb, c.virtual)
 	if run := runOf(tb); run != nil { // a run has its own watchdog
-		c.consumers.notef = run.Notef
+		c.consumers.notef, c.consumers.inRun = run.Notef, true
 		c.consumers.hint = func(sentence string) { run.Hintf("%s", sentence) }
 	} else {
 		c.consumers.hint = c.report.journal.addHint

@@ -20,7 +20,7 @@ type Group struct {
 
 	// Consumed returns the partitions that the group consumes.
 	Consumed func(brokersim.Snapshot) []brokersim.PartitionState
-	// Start returns the offset at which the group has begun to read without a commit, or 0.
+	// Start returns an offset below which the group needs no further commit, or 0.
 	Start func(brokersim.TopicPartition) int64
 }
 
