@@ -205,6 +205,24 @@ func TestRead_ConsumersAndFollowers(t *testing.T) {
 	require.EqualValues(t, 2, r.HighWatermark(), "and that was no progress")
 }
 
+// As in Kafka, the leader checks the log start offset before it compares the epochs.
+func TestRead_DivergingConsumerBeforeTheLogStartIsOutOfRange(t *testing.T) {
+	r := standalone(t, vfs.NewMem(1), 0)
+	r.Apply(led(4, 1), time.Now())
+	r.mustAppend(t, acksAll, "a", "b")
+	r.mustAppend(t, acksAll, "c")
+	r.Apply(led(6, 1), time.Now())
+	r.mustAppend(t, acksAll, "d")
+	req := consumerRead(1)
+	req.LastFetchedEpoch = 5 // The leader has no record of this epoch.
+	require.NotNil(t, r.Read(nil, req, time.Now()).Diverging)
+
+	require.NoError(t, r.cfg.Log.SetLogStart(2))
+	res := r.Read(nil, req, time.Now())
+	require.ErrorIs(t, res.Err, metadata.ErrOffsetOutOfRange)
+	require.Nil(t, res.Diverging)
+}
+
 // After a change, Read is called again for a waiting fetch. Another fetch may have advanced the follower by then,
 // so the position in the waiting fetch is stale.
 func TestRead_RepeatedFetchDoesNotUpdateFollower(t *testing.T) {
