@@ -13,6 +13,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
@@ -118,13 +119,13 @@ func (d *demo) placeOrders(n int) error { return d.shop.Place(d.ctx, n, pause) }
 
 // crash kills the victim while orders keep coming.
 func (d *demo) crash(victim *brokersim.Broker) error {
-	var led []int32
+	var led []string
 	for _, p := range d.cluster.Snapshot().Partitions {
 		if p.Leader == victim.ID() {
-			led = append(led, p.Partition)
+			led = append(led, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
 		}
 	}
-	d.narrator.Chapter("Failover", "broker %d, which leads partition %v, is killed under load", victim.ID(), led)
+	d.narrator.Chapter("Failover", "broker %d, which leads %s, is killed under load", victim.ID(), strings.Join(led, " and "))
 	d.narrator.Follow(d.cluster, event.BrokerKilled, event.BrokerGone, event.SessionExpired, event.BrokerFenced,
 		event.LeaderElected, event.LeaderLost, event.ISRShrunk, event.ISRGrown, event.BrokerStarted,
 		event.LogRecovered, event.LogTruncated, event.BrokerRegistered, event.BrokerUnfenced)
