@@ -64,6 +64,18 @@ func TestClientsCanDescribeTheQuorum(t *testing.T) {
 	})
 }
 
+// Kafka leaves both error messages at their default, which is empty and not null.
+func TestDescribeQuorumSucceedsWithEmptyErrorMessages(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := startCluster(t, 1)
+		req := describeQuorumRequest(metadataTopic, 0)
+		req.Version = 2
+		resp := mustRequest[*kmsg.DescribeQuorumResponse](t, c.client(1), req)
+		require.Equal(t, kmsg.StringPtr(""), resp.ErrorMessage)
+		require.Equal(t, kmsg.StringPtr(""), resp.Topics[0].Partitions[0].ErrorMessage)
+	})
+}
+
 func TestDescribeQuorumKnowsOnlyTheMetadataLog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := startCluster(t, 1)

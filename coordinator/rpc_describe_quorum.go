@@ -19,7 +19,8 @@ import (
 // was last caught up is unknown (-1). As in Kafka, if the request names anything but the metadata log, every
 // partition is rejected.
 //
-// Version 1 adds timestamps; version 2 adds error messages and the nodes' addresses.
+// Version 1 adds timestamps; version 2 adds error messages and the nodes' addresses. As in Kafka, the message is
+// empty, not null, where there is no error.
 
 func (a *activeCoordinator) describeQuorum(req *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
 	_, newest := a.n.metadataLog.latest()
@@ -27,6 +28,7 @@ func (a *activeCoordinator) describeQuorum(req *kmsg.DescribeQuorumRequest) (kms
 		return nil, err
 	}
 	resp := req.ResponseKind().(*kmsg.DescribeQuorumResponse)
+	resp.ErrorMessage = kmsg.StringPtr("")
 	known := len(req.Topics) == 1 && req.Topics[0].Topic == metadataTopic &&
 		len(req.Topics[0].Partitions) == 1 && req.Topics[0].Partitions[0].Partition == 0
 	for _, t := range req.Topics {
@@ -34,7 +36,7 @@ func (a *activeCoordinator) describeQuorum(req *kmsg.DescribeQuorumRequest) (kms
 		rt.Topic = t.Topic
 		for _, p := range t.Partitions {
 			rp := kmsg.NewDescribeQuorumResponseTopicPartition()
-			rp.Partition = p.Partition
+			rp.Partition, rp.ErrorMessage = p.Partition, kmsg.StringPtr("")
 			if known {
 				a.quorumState(newest, &rp)
 			} else {
