@@ -119,13 +119,15 @@ func (d *demo) placeOrders(n int) error { return d.shop.Place(d.ctx, n, pause) }
 
 // crash kills the victim while orders keep coming.
 func (d *demo) crash(victim *brokersim.Broker) error {
-	var led []string
+	var led []int32
+	var names []string
 	for _, p := range d.cluster.Snapshot().Partitions {
 		if p.Leader == victim.ID() {
-			led = append(led, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
+			led = append(led, p.Partition)
+			names = append(names, fmt.Sprintf("%s-%d", p.Topic, p.Partition))
 		}
 	}
-	d.narrator.Chapter("Failover", "broker %d, which leads %s, is killed under load", victim.ID(), strings.Join(led, " and "))
+	d.narrator.Chapter("Failover", "broker %d, which leads %s, is killed under load", victim.ID(), strings.Join(names, " and "))
 	d.narrator.Follow(d.cluster, event.BrokerKilled, event.BrokerGone, event.SessionExpired, event.BrokerFenced,
 		event.LeaderElected, event.LeaderLost, event.ISRShrunk, event.ISRGrown, event.BrokerStarted,
 		event.LogRecovered, event.LogTruncated, event.BrokerRegistered, event.BrokerUnfenced)
