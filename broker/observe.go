@@ -30,7 +30,7 @@ func (b *Broker) observeRequest(r *wire.Request) (responded func(kmsg.Response))
 	}
 	switch req := r.Body.(type) {
 	case *kmsg.FetchRequest:
-		if req.ReplicaID < 0 && (req.Version < 15 || req.ReplicaState.ID < 0) {
+		if req.ReplicaID < 0 && (req.Version < 15 || req.ReplicaState.ID < 0) && b.fetches.InSequence(req) {
 			observeFetch(o, senderOf(r, "", ""), b.Image(), req)
 		}
 	case *kmsg.ListOffsetsRequest:

@@ -133,7 +133,7 @@ func (t *consumerTracker) partitionView(group string, tp brokersim.TopicPartitio
 }
 
 // start returns an offset below which a group will read and commit nothing more in a partition, whatever its committed
-// offset is. That is where auto.offset.reset has put the group, or in a Run the commit that a delayed one has replaced.
+// offset is. That is where auto.offset.reset has put the group, or in a Run a commit that a delayed one may have replaced.
 func (t *consumerTracker) start(group string, tp brokersim.TopicPartition) int64 {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -145,23 +145,22 @@ func (t *consumerTracker) start(group string, tp brokersim.TopicPartition) int64
 		return last.offset
 	}
 	if t.inRun {
-		return p.replacedCommit()
+		return p.ownersHighestCommit()
 	}
 	return 0
 }
 
-// replacedCommit returns the highest commit of the partition's owner that the owner has itself replaced with a lower one,
-// although it still fetches beyond it. It returns 0 if there is none.
-func (p *trackedPartition) replacedCommit() (offset int64) {
-	last := p.moves[len(p.moves)-1]
-	if last.by != p.owner || p.owner.ended {
+// ownersHighestCommit returns the highest acknowledged commit of the partition's owner that the owner has not gone back
+// from, or 0. The order of the responses does not count, because of two concurrent commits either may be the last in the log.
+func (p *trackedPartition) ownersHighestCommit() (offset int64) {
+	if p.owner == nil || p.owner.ended {
 		return 0
 	}
 	for _, m := range slices.Backward(p.moves) {
 		if m.by != p.owner {
 			break
 		}
-		if !m.uncertain && last.offset < m.offset && m.offset <= p.fetched {
+		if !m.uncertain && m.offset <= p.fetched {
 			offset = max(offset, m.offset)
 		}
 	}

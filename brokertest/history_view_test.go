@@ -6,11 +6,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/clients/franz"
+	"github.com/brokersim/brokersim/history"
+	"github.com/brokersim/brokersim/internal/observe/consumption"
 )
 
 // A fault can delay a commit until later ones have arrived. The consumer does not know that, and commits nothing more.
@@ -23,6 +28,15 @@ func TestCaughtUp_InARunIgnoresALateCommit(t *testing.T) {
 		"the consumer reads again": {func(cl *kgo.Client) {
 			cl.SetOffsets(map[string]map[int32]kgo.EpochOffset{"orders": {0: {Epoch: -1, Offset: 1}}})
 		}, false},
+		"a fetch of a closed session arrives late": {func(cl *kgo.Client) {
+			topics, err := kadm.NewClient(cl).ListTopics(cl.Context(), "orders")
+			assert.NoError(t, err)
+			req := kmsg.NewPtrFetchRequest()
+			req.SessionID, req.SessionEpoch = 7, 2
+			req.Topics = []kmsg.FetchRequestTopic{{TopicID: topics["orders"].ID, Partitions: []kmsg.FetchRequestTopicPartition{{FetchOffset: 1}}}}
+			_, err = req.RequestWith(cl.Context(), cl.Broker(int(topics["orders"].Partitions[0].Leader)))
+			assert.NoError(t, err)
+		}, true},
 		"the consumer leaves": {(*kgo.Client).LeaveGroup, false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -43,4 +57,22 @@ func TestCaughtUp_InARunIgnoresALateCommit(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The late commit may be the last in the log although it gets its response first.
+func TestCaughtUp_InARunIgnoresAConcurrentLateCommit(t *testing.T) {
+	tracker := newConsumerTracker(func(string) *history.Group { return nil })
+	tracker.inRun = true
+	member := consumption.Sender{Group: "billing", Member: "m", Host: "client-billing"}
+	at := func(offset int64) []consumption.Position {
+		return []consumption.Position{{Topic: "orders", Offset: offset}}
+	}
+	tracker.Assigned(member, 1, map[string][]int32{"orders": {0}}, false)
+	tracker.Fetching(member, at(0)[0])
+	tracker.Fetching(member, at(10)[0])
+
+	newest, late := tracker.Committing(member, consumption.Transaction{}), tracker.Committing(member, consumption.Transaction{})
+	late(at(2), nil)
+	newest(at(10), nil)
+	require.EqualValues(t, 10, tracker.start("billing", brokersim.TopicPartition{Topic: "orders"}))
 }

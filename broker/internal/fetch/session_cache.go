@@ -7,6 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -161,6 +163,19 @@ func (c *sessionCache) removeLocked(s *fetchSession) *fetchSession {
 		return nil
 	}
 	return s
+}
+
+// InSequence reports whether a request is a full fetch, or the next one of its session. Any other, such as a delayed request
+// of a session that the client has replaced, does not show where the client reads.
+func (server *Server) InSequence(req *kmsg.FetchRequest) bool {
+	if req.SessionEpoch == newSessionEpoch || req.SessionEpoch == noSessionEpoch {
+		return true
+	}
+	c := &server.sessions
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	s := c.byID[req.SessionID]
+	return s != nil && s.epoch == req.SessionEpoch
 }
 
 // A SessionStatus describes a fetch session at one moment.

@@ -8,7 +8,8 @@ type Observer interface {
 	// Heartbeat is called before a ConsumerGroupHeartbeat is handled. The broker calls succeeded before it sends a
 	// response with an assignment. owned is nil if the request has no list of partitions.
 	Heartbeat(by Sender, epoch int32, owned []Assigned) (succeeded func(member string, epoch int32, assigned []Assigned))
-	// Fetching is called for each partition that a consumer's Fetch request names. The sender has no group or member.
+	// Fetching is called for each partition that a consumer's Fetch request names, unless the request is out of
+	// sequence in its fetch session. The sender has no group or member.
 	Fetching(by Sender, at Position)
 	// ListedLatest is called before a client gets the latest offset of a partition in a ListOffsets response. The sender has
 	// no group or member.
