@@ -59,7 +59,15 @@ func (n *Network) Latency(a, b []End, d, jitter time.Duration) *Fault {
 	if d < 0 || jitter < 0 {
 		return n.c.faults.notInjected(fmt.Errorf("Latency(%v, %v): time cannot be negative", d, jitter))
 	}
-	what := fmt.Sprintf("%v±%v between %s and %s", d, jitter, endsText(a), endsText(b))
+	delay := d.String()
+	if jitter > 0 {
+		delay += " to " + (d + jitter).String()
+	}
+	ends := "between " + endsText(a) + " and " + endsText(b)
+	if endsText(a) == endsText(b) {
+		ends = "among " + endsText(a)
+	}
+	what := "a delay of " + delay + " " + ends
 	return n.injectBetween("latency", what, a, b, func(a, b []string) func() { return n.c.network.Latency(a, b, d, jitter) })
 }
 

@@ -320,5 +320,6 @@ func epochStarted(e Event) string {
 }
 
 func fetcherFailed(e Event) string {
-	return fmt.Sprintf("%s cannot fetch from broker %v: %v", e.nodeName(), e.get("leader"), e.get("error"))
+	causes := strings.Split(fmt.Sprint(e.get("error")), ": ") // the outer ones name addresses that no client sees
+	return fmt.Sprintf("%s cannot fetch from broker %v: %s", e.nodeName(), e.get("leader"), causes[len(causes)-1])
 }

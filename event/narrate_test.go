@@ -40,7 +40,7 @@ func sampleEvents() []Event {
 		{Kind: FaultInjected, Data: data{"fault": 1, "what": "broker 2 isolated from all other nodes"}},
 		{Kind: FaultHealed, Data: data{"fault": 1, "what": "broker 2 isolated from all other nodes"}},
 		{Kind: BrokerKilled, Node: "broker-2"},
-		{Kind: FetcherFailed, Node: "broker-3", Data: data{"leader": int32(2), "error": errors.New("connection reset")}},
+		{Kind: FetcherFailed, Node: "broker-3", Data: data{"leader": int32(2), "error": errors.New("Fetch: connection to broker-2:9090: connection reset")}},
 		{Kind: BrokerGone, Data: about()},
 		{Kind: BrokerFenced, Data: about("reason", "gone")},
 		{Kind: ISRShrunk, Topic: "orders", Data: data{"isr": []int32{3}, "left": []int32{2}}},

@@ -3,7 +3,6 @@ package page
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/brokersim/brokersim"
@@ -16,7 +15,7 @@ import (
 
 const (
 	membershipInKafka = "There the group coordinator, a broker, keeps track of the members. Here the coordinator (controller) does."
-	detectionInKafka  = "There a killed broker is noticed only when its session times out, after 9 s by default."
+	detectionInKafka  = "There the controller notices a killed broker only when its session times out, after 9 s by default."
 
 	kafkaSessionTimeout = 9 * time.Second
 )
@@ -43,11 +42,8 @@ func (r *run) explainEvent(l *line, e brokersim.Event) {
 			why = fmt.Sprintf("No heartbeat has come for %v. The coordinator cannot tell a dead broker from a slow or unreachable one, so it has waited that long.", r.config.SessionTimeout)
 			l.Kafka = "There the timeout is 9 s by default."
 		}
-	case event.FaultInjected, event.FaultHealed:
-		fault := payload.Of[payload.Fault](e.Data)
-		if l.Say = strings.Replace(l.Say, fault.What, faultText(fault), 1); e.Kind == event.FaultInjected {
-			why = faultRule(e)
-		}
+	case event.FaultInjected:
+		why = faultRule(e)
 	case event.LeaderElected:
 		election := payload.Of[payload.Election](e.Data)
 		if from, _ := e.Data["from"].(int32); l.Cause != 0 && l.Cause == r.guide.fenced && from > 0 && election.Why == "first live replica in the ISR" {

@@ -2,7 +2,6 @@ package page
 
 import (
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/brokersim/brokersim"
@@ -74,29 +73,11 @@ func fold(s state, e brokersim.Event) tree {
 // faultOf returns the state of the fault that an event has injected. The viewer draws it by its type and its ends.
 func faultOf(e brokersim.Event) tree {
 	f := payload.Of[payload.Fault](e.Data)
-	fault := tree{"what": faultText(f), "node": e.Node, "isolates": isolates(e), "type": f.Type}
+	fault := tree{"what": f.What, "node": e.Node, "isolates": isolates(e), "type": f.Type}
 	if f.From != nil {
 		fault["from"], fault["to"] = f.From, f.To
 	}
 	return fault
-}
-
-var latencyText = regexp.MustCompile(`^(\S+)±(\S+) between (.*) and (.*)$`)
-
-// faultText returns the description of a fault. It spells out a latency, whose event has the notation of the shell.
-func faultText(f payload.Fault) string {
-	m := latencyText.FindStringSubmatch(f.What)
-	if m == nil {
-		return f.What
-	}
-	delay, ends := "a delay of "+m[1], " between "+m[3]+" and "+m[4]
-	if m[2] != "0s" {
-		delay += " plus up to " + m[2]
-	}
-	if m[3] == m[4] {
-		ends = " among " + m[3]
-	}
-	return delay + ends
 }
 
 // isolates reports whether an event is about a fault that cuts its node off from all other nodes.

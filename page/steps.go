@@ -220,7 +220,7 @@ func headline(e brokersim.Event, narration string) string {
 		}
 		return "Fault: " + fault.What
 	case event.FaultHealed:
-		what := faultText(payload.Of[payload.Fault](e.Data))
+		what := payload.Of[payload.Fault](e.Data).What
 		if isolates(e) {
 			return capitalize(strings.TrimSuffix(what, " isolated from all other nodes")) + " is reachable again"
 		}

@@ -163,7 +163,7 @@ func TestSubcommands_TakeEverySpellingAndHealOneFault(t *testing.T) {
 	require.NoError(t, json.Unmarshal([]byte(f.call(200, "/v1/state", "")), &state))
 	require.Equal(t, []control.Fault{
 		{ID: 2, What: "broker 2: slow disk: 3s per write, 3s per sync"},
-		{ID: 3, What: "500ms±500ms between broker 2 and broker 1, coordinator 1, clients"},
+		{ID: 3, What: "a delay of 500ms to 1s between broker 2 and broker 1, coordinator 1, clients"},
 	}, state.Faults)
 	run("heal")
 	require.NotContains(t, run("poweroff 1 --json"), `"fault"`)
