@@ -34,10 +34,15 @@ function newestRecord(name) {
   return log && epoch !== undefined && log.end > log.start ? {part: name, epoch, offset: log.end - 1} : undefined
 }
 
-/** Returns the partition to draw large: the user's choice, or that of the newest step that is about one. @param {Line | undefined} line */
+/**
+ * Returns the partition to draw large: the user's choice, that of the line, one whose leader is down, or that of the newest step
+ * that is about one.
+ * @param {Line | undefined} line
+ */
 function partInFocus(line) {
-  const {parts} = run.state, upcoming = run.lines[run.next]
-  const wanted = [pinnedPart, asking ? upcoming.part : undefined, line?.part, run.lastStep(step => step.part && step.part in parts)?.part,
+  const {parts, brokers} = run.state, upcoming = run.lines[run.next], last = run.lastStep(step => step.part && step.part in parts)?.part
+  const leaderIsDown = (/** @type {string | undefined} */ name) => name && parts[name].leader in brokers && !isUp(brokers[parts[name].leader])
+  const wanted = [pinnedPart, asking ? upcoming.part : undefined, line?.part, [last, ...run.partitions].find(leaderIsDown), last,
     isLive() ? undefined : run.steps.map(i => run.lines[i].part).find(name => name && name in parts)]
   return wanted.find(name => name !== undefined && name in parts) ?? run.partitions[0] ?? ''
 }

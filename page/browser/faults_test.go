@@ -1,6 +1,8 @@
 package browser
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -37,4 +39,19 @@ func TestEveryKindOfFaultIsDrawn(t *testing.T) {
 	c.Heal()
 	c.Broker(3).Resume()
 	require.NoError(t, p.poll(signs+".length === 0"))
+}
+
+func TestThePartitionOfADeadLeaderGetsTheFocus(t *testing.T) {
+	c, s, _ := serve(t, brokersim.Strict(), brokersim.BrokerConfig("broker.session.timeout.ms=600000"), brokersim.Topic("payments", 3, 3))
+	p := open(t, s.URL(), screens[0])
+	p.waitFor(".lane.focus", "-")
+	before := p.text(".lane.focus")
+	for _, part := range c.Snapshot().Partitions {
+		if part.Topic == "payments" && part.Leader != c.Leader("orders", 0).ID() && !strings.Contains(before, fmt.Sprint("payments-", part.Partition)) {
+			require.NoError(t, c.Broker(part.Leader).Kill())
+			p.waitFor(".lane.focus", fmt.Sprint("payments-", part.Partition))
+			return
+		}
+	}
+	t.Fatal("one broker leads every partition")
 }
