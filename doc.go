@@ -13,7 +13,7 @@
 // Any Kafka client works with it, on loopback TCP or in memory. In a test, start the cluster with package brokertest,
 // which also checks and closes it. The cluster is one process on one machine, and is not for production.
 //
-// # The ten names that a test needs
+// # The names that a test needs
 //
 //   - [New] starts a [Cluster], and [Cluster.Addrs] returns its bootstrap servers.
 //   - [Topic] is the option that creates a topic, and [BrokerConfig] sets broker configs. Configs have Kafka's names.

@@ -9,7 +9,7 @@
 //		...
 //	}
 //
-// # The ten names that a test needs
+// # The names that a test needs
 //
 // With faults of your choice:
 //
