@@ -249,3 +249,26 @@ func TestFetchEndsWithItsConnection(t *testing.T) {
 		require.Zero(t, busy())
 	})
 }
+
+func TestFetchThatNeverWaitsLetsVirtualTimePass(t *testing.T) {
+	for name, x := range map[string]struct{ maxWait, minBytes int32 }{"no wait": {0, 1}, "no bytes": {500, 0}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := startCluster(t, 1)
+				req, client := fetchRequest(13, c.createTopic("orders", [][]int32{{1}}), 0), c.client(1)
+				req.MaxWaitMillis, req.MinBytes = x.maxWait, x.minBytes
+				fetch := func(n int) time.Duration {
+					begin := time.Now()
+					for range n {
+						require.Zero(t, onlyFetchPartition(t, mustRequest[*kmsg.FetchResponse](t, client, req)).ErrorCode)
+					}
+					return time.Since(begin)
+				}
+				require.Zero(t, fetch(100))
+				require.Equal(t, time.Second, fetch(10))
+				time.Sleep(time.Millisecond)
+				require.Zero(t, fetch(100), "a consumer that sleeps is not delayed")
+			})
+		})
+	}
+}

@@ -39,7 +39,7 @@ func TestKafkaGo_DefaultTransportAfterACrash(t *testing.T) {
 	}
 	t.Run("shared", func(t *testing.T) {
 		output := clustertest.FailureOf(t, func() { replay(t, func(r *brokertest.Run) { r.Exec("billing", kafkaGoBilling) }) })
-		require.Regexp(t, `billing waits in a method of kafka-go\.\w+, whose goroutines have stopped.*brokertest.Globals`, output)
+		require.Regexp(t, `billing waits in a method of kafka-go\.\w+, whose goroutines have stopped.*brokertest.Globals\(&kafka.DefaultTransport\)`, output)
 	})
 	t.Run("Globals", func(t *testing.T) {
 		replay(t, func(r *brokertest.Run) {
@@ -49,6 +49,15 @@ func TestKafkaGo_DefaultTransportAfterACrash(t *testing.T) {
 			}, brokertest.Globals(&kafka.DefaultTransport))
 		})
 	})
+}
+
+// With this MaxWait and no time between its steps, kafka-go asks the broker not to wait at all.
+func TestKafkaGo_MaxWaitOfOneSecond(t *testing.T) {
+	clustertest.NeedOverlay(t)
+	brokertest.Replay(t, billing(func() {
+		kafka.DefaultTransport = &kafka.Transport{}
+		kafkaGoBilling()
+	}, brokertest.Globals(&kafka.DefaultTransport), brokertest.Args("-max-wait=1s")), "")
 }
 
 // billing returns the story of every billing program: two instances must write at least one bill for each order.

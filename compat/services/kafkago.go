@@ -11,6 +11,7 @@ import (
 func kafkaGoBilling() {
 	readMessage := flag.Bool("read-message", false, "use ReadMessage in place of FetchMessage and CommitMessages")
 	defaultAcks := flag.Bool("default-acks", false, "keep the writer's default for RequiredAcks")
+	maxWait := flag.Duration("max-wait", 0, "the reader's MaxWait; 0 keeps the default")
 	flag.Parse()
 	ctx, stop := untilSignal()
 	defer stop()
@@ -20,7 +21,7 @@ func kafkaGoBilling() {
 		bills.RequiredAcks = kafka.RequireAll
 	}
 	defer bills.Close()
-	orders := kafka.NewReader(kafka.ReaderConfig{Brokers: brokers(), GroupID: "billing", Topic: "orders"})
+	orders := kafka.NewReader(kafka.ReaderConfig{Brokers: brokers(), GroupID: "billing", Topic: "orders", MaxWait: *maxWait})
 	defer orders.Close()
 	next := orders.FetchMessage
 	if *readMessage {

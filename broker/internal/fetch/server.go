@@ -53,6 +53,7 @@ type Server struct {
 	buffers      recordBuffers
 	emptyBuffers recordBuffers // for responses without records, so that they do not keep large buffers alive on an idle broker
 	wide         wideAppends
+	polling      pollingDetector
 }
 
 // NewServer returns a Server without sessions.
@@ -94,6 +95,11 @@ func (server *Server) Handle(ctx context.Context, r *wire.Request, req *kmsg.Fet
 		}
 		if !session.lastResponseFull {
 			f.wideWaitLeft = min(maxWait, server.cfg.Configs().ReplicaLagTimeMax/4)
+		}
+	} else if maxWait <= 0 || f.minBytes <= 0 {
+		defer server.polling.end()
+		if server.polling.begin() {
+			maxWait, f.minBytes = pollingWait, 1
 		}
 	}
 	defer f.finish() // even if the request ends in a panic
