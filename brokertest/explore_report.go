@@ -136,7 +136,7 @@ func logOf(o explore.Outcome) string {
 
 // replayCall returns Go code that runs the story under the schedule.
 func (p *player) replayCall(s explore.Schedule) string {
-	name := "story" // for a function literal or a method
+	name := "yourStory" // for a function literal or a method
 	if f := runtime.FuncForPC(reflect.ValueOf(p.story).Pointer()); f != nil {
 		if _, function, _ := strings.Cut(path.Base(f.Name()), "."); !strings.Contains(function, ".") {
 			name = function

@@ -118,6 +118,18 @@ var searches = map[string]struct {
 		})
 	}, want: `(?s)the run has made no progress.*goroutine \d+ never waits.*explore_test.go.*` + crashBetweenSteps},
 
+	"a loop of requests that never waits": {test: func(t *testing.T) {
+		watchdogInterval = 200 * time.Millisecond
+		Replay(t, func(r *Run) {
+			r.Start(small()...)
+			<-r.Go("cook", func(ctx context.Context, p *Program) error {
+				for cl := franz.Client(r, p); ; {
+					_ = cl.Ping(ctx)
+				}
+			})
+		}, "")
+	}, want: `the run has made no progress.*virtual time stands still, because a loop never waits: "cook sends \w+"`},
+
 	"a loop that ignores the end of the story": {test: func(t *testing.T) {
 		watchdogInterval = 100 * time.Millisecond
 		Replay(t, func(r *Run) {

@@ -119,10 +119,10 @@ func (w *watchdog) await(ended <-chan explore.Outcome) (result explore.Outcome, 
 		}
 		switch late := !w.deadline.IsZero() && time.Now().After(w.deadline); {
 		case late:
-			return result, w.hang(watchdogInterval / 4).explain("the run has not ended, and the test's deadline is near")
+			return result, w.explain("the run has not ended, and the test's deadline is near")
 		case still == 0:
 		case still == maxStandstill:
-			return result, w.hang(watchdogInterval / 4).explain(fmt.Sprintf("the run has made no progress for %v", maxStandstill*watchdogInterval))
+			return result, w.explain(fmt.Sprintf("the run has made no progress for %v", maxStandstill*watchdogInterval))
 		default:
 			if h := w.hang(watchdogInterval / 4); h.waitsForMutex() {
 				if now, _ := w.outcome(); now == last {
@@ -131,6 +131,17 @@ func (w *watchdog) await(ended <-chan explore.Outcome) (result explore.Outcome, 
 			}
 		}
 	}
+}
+
+// explain adds the likely cause to a problem of the run.
+func (w *watchdog) explain(problem string) string {
+	w.mu.Lock()
+	run := w.run
+	w.mu.Unlock()
+	if run != nil && run.BusyLoop() != "" {
+		return problem + ". Likely cause: " + run.BusyLoop()
+	}
+	return w.hang(watchdogInterval / 4).explain(problem)
 }
 
 // waitsForMutex reports whether the story's bubble has stopped for good: in every dump, one of its goroutines waits for

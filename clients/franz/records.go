@@ -20,7 +20,8 @@ func waitContext(tb TB) (context.Context, context.CancelFunc) {
 	return waiting.Context(context.Background(), test)
 }
 
-// Write produces a record for each value, and waits up to 30 seconds until all are acknowledged.
+// Write produces a record for each value, and waits up to 30 seconds until all are acknowledged. The records have no
+// key, so by default franz-go puts them into one partition. [kgo.RoundRobinPartitioner] spreads them.
 func Write(tb TB, cl *kgo.Client, topic string, values ...string) {
 	tb.Helper()
 	ctx, cancel := waitContext(tb)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
@@ -32,7 +33,7 @@ func story(r *brokertest.Run) {
 	})
 	r.Exec("billing", main, brokertest.Env("PAYMENTS_URL=http://payments:8080"), brokertest.Args(fmt.Sprint("-commit-first=", *bug)))
 
-	shop := franz.Client(r, c)
+	shop := franz.Client(r, c, kgo.RecordPartitioner(kgo.RoundRobinPartitioner()))
 	for i := range 10 {
 		franz.Write(r, shop, "orders", fmt.Sprint("order ", i))
 		time.Sleep(400 * time.Millisecond)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log"
 	"net"
+	"net/http"
 	"os"
 	"strings"
 	"sync"
@@ -362,6 +363,22 @@ func TestStuckProgram_NamesAValueWhoseGoroutinesHaveStopped(t *testing.T) {
 			require.Equal(t, name == "shared", strings.Contains(output, "brokertest.Globals"))
 		})
 	}
+}
+
+func TestStuckProgram_IsNotAnIdleServer(t *testing.T) {
+	output := failure(t, "at 1s: crash shop for 100ms", func(r *brokertest.Run) {
+		r.Exec("mail", func() { log.Fatal(http.ListenAndServe(":8080", nil)) })
+		r.Exec("shop", func() {
+			if starts++; starts == 1 {
+				go new(http.Server{Addr: ":8081"}).ListenAndServe()
+			}
+			select {}
+		})
+		if time.Sleep(time.Minute); starts > 1 {
+			r.Fatal("no receipt")
+		}
+	})
+	require.NotContains(t, output, "waits in a method")
 }
 
 func TestFailure_ShowsWhatTheStoryHasToldTheOuterTest(t *testing.T) {

@@ -92,13 +92,16 @@ func (i *Injection) HoldFault(f *brokersim.Fault) error {
 // reach counts an occurrence of a point, and returns when the faults that it triggers are in force. on is the
 // connection of a message.
 func (r *Run) reach(p Point, on *conn) {
-	r.progress.Add(1)
 	r.mu.Lock()
+	r.busy.add(p)
 	if !r.calm {
 		r.outcome.Survey.add(p, time.Since(r.began))
 	}
 	if p.isWork() {
 		r.lastWork = time.Now()
+	}
+	if p.isWork() || r.busy.count < minBusyCount {
+		r.progress.Add(1)
 	}
 	n := r.outcome.Survey.Counts[p]
 	r.mu.Unlock()

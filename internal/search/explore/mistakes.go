@@ -154,6 +154,10 @@ func (p *program) noteHints() {
 	}
 	switch {
 	case p.command == nil || p.running() == nil:
+	case stall.stopped == "kafka-go.connPool":
+		r.Hintf("%s waits in a method of %s, whose goroutines have stopped with an earlier process. A Writer without a Transport uses "+
+			"kafka.DefaultTransport, so pass brokertest.Globals(&kafka.DefaultTransport) to Exec, and set the variable to &kafka.Transport{} "+
+			"before main is called", p.name, stall.stopped)
 	case stall.stopped != "":
 		r.Hintf("%s waits in a method of %s, whose goroutines have stopped with an earlier process. %s", p.name, stall.stopped, maybeGlobal)
 	case !stall.blocked && dialedBefore && !current.dialed.Load() && time.Since(current.began) > 10*time.Second:

@@ -115,6 +115,9 @@ func stoppedType(own, ended []stack) (found string) {
 		delete(served, s.servedType())
 	}
 	for _, s := range own {
+		if s.state == accepting { // an idle server needs no other goroutine
+			continue
+		}
 		for _, c := range s.calls {
 			if name := c.receiver(); served[name] {
 				found = max(found, name) // the order of the stacks depends on their addresses
@@ -202,7 +205,7 @@ func callsAt(addresses string) (calls []call) {
 	return calls
 }
 
-const sleeping = "sleeping"
+const sleeping, accepting = "sleeping", "accepting connections"
 
 // waitStates names a goroutine's state after the function that it is in. The first ones rarely last long in a healthy program.
 var waitStates = []struct {
@@ -214,7 +217,7 @@ var waitStates = []struct {
 	{"sync.(*RWMutex).", "locking a mutex", true},
 	{"runtime.chansend", "sending to a channel", true},
 	{ownPackage + "(*conn).Read", "reading from a connection", false},
-	{ownPackage + "(*listener).Accept", "accepting connections", false},
+	{ownPackage + "(*listener).Accept", accepting, false},
 	{"sync.(*WaitGroup).Wait", "waiting for a WaitGroup", false},
 	{"sync.(*Cond).Wait", "waiting for a Cond", false},
 	{"runtime.chanrecv", "receiving from a channel", false},
