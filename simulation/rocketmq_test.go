@@ -28,13 +28,14 @@ func withRocketMQ(p simulation.Plan) simulation.Plan {
 	return p.WithRocketMQ()
 }
 
-// If brokers acknowledge records before the followers have them, the gateway's workload must notice a loss by itself.
+// If the gateway writes with acks=1, its workload must notice a loss by itself.
 func TestMutantsAreFound_ByRocketMQ(t *testing.T) {
 	testmain.OnlyFullRun(t)
 	clustertest.NeedVirtualClients(t)
-	defer guard.AckAfterCommit.Remove()()
+	defer guard.GatewayAcksAll.Remove()()
 	for seed := uint64(1); seed <= 30; seed++ {
 		plan := withRocketMQ(simulation.FromSeed(seed))
+		plan.Faults = []string{"isolate"} // other faults rarely leave a leader with records that its followers lack
 		result, _, _ := run(t, plan, simulation.ScheduleOf(plan))
 		for _, err := range result.Wrong {
 			if strings.Contains(err.Error(), "lost RocketMQ messages") {

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/base/clock"
+	"github.com/brokersim/brokersim/internal/base/guard"
 )
 
 // A producer is an idempotent Kafka client that is created on demand. It is replaced when a topic has been deleted,
@@ -36,7 +37,11 @@ func (p *producer) get(s *store, topic string, id [16]byte) (_ *kgo.Client, err 
 	defer p.mu.Unlock()
 	if p.client == nil {
 		p.topics = map[string][16]byte{}
-		p.client, err = s.newClient(s.life, p.options...)
+		options := p.options
+		if !guard.GatewayAcksAll.Holds() {
+			options = append([]kgo.Opt{kgo.RequiredAcks(kgo.LeaderAck()), kgo.DisableIdempotentWrite()}, options...)
+		}
+		p.client, err = s.newClient(s.life, options...)
 	}
 	p.topics[topic] = id
 	return p.client, err

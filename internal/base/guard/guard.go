@@ -202,6 +202,9 @@ const (
 	TouchSessionFirst Guard = 62
 )
 
+// GatewayAcksAll is the guard of the RocketMQ gateway, which writes messages with acks=all.
+const GatewayAcksAll Guard = 93
+
 var names = [...]string{
 	TruncateByEpoch:        "truncate by epoch",
 	EpochFallback:          "step back by epoch",
@@ -284,6 +287,8 @@ var names = [...]string{
 
 	NewestConnection:  "writes by the newest connection",
 	TouchSessionFirst: "respond only to sessions reported alive",
+
+	GatewayAcksAll: "the gateway writes with acks=all",
 }
 
 // removed says which guards do not hold.
