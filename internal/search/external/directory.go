@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -16,17 +17,19 @@ import (
 
 // The limits of an instance's directory.
 const (
-	maxEntries       = 10_000   // in the current directory
-	maxCopiedEntries = 1000     // a subdirectory that would exceed this is linked
-	maxCopiedFile    = 1 << 20  // a larger file is linked
-	maxCopiedBytes   = 16 << 20 // further files and subdirectories are linked
+	maxEntries       = 10_000    // in the current directory
+	maxCopiedEntries = 1000      // a subdirectory that would exceed this is linked
+	maxSmallFile     = 1 << 20   // such a file is read once, and kept in memory
+	maxSmallBytes    = 16 << 20  // of those files; a subdirectory that would exceed this is linked
+	maxCopiedFile    = 64 << 20  // a larger file is linked, unless it is a database
+	maxCopiedBytes   = 256 << 20 // of the files that are not kept in memory; further ones are linked, except for databases
 	maxTemplateBytes = 1 << 20
 )
 
 // A layout says what each instance finds in its directory, and how the program is started there.
 //
 // The directory mirrors the current one, so that relative paths in the command line work. Files that the program creates
-// stay in the mirror. Small files and subdirectories are copies, so that a run changes neither the user's database nor another run's.
+// stay in the mirror. Files and small subdirectories are copies, so that a run changes neither the user's database nor another run's.
 type layout struct {
 	args      []string
 	dirs      []string          // parents first
@@ -34,13 +37,14 @@ type layout struct {
 	files     map[string]file
 	templates map[string]file
 
-	linkedDirs  []string
-	copiedBytes int64
+	linkedDirs, linkedFiles []string
+	smallBytes, copiedBytes int64
 }
 
 type file struct {
 	content []byte
 	mode    fs.FileMode
+	source  string // the path of the original, if the content is not kept in memory
 }
 
 // newLayout reads the current directory and the templates. The files of the results are left out.
@@ -110,7 +114,7 @@ func readFile(path string, limit int64) (file, error) {
 	}
 	defer f.Close()
 	content, err := io.ReadAll(io.LimitReader(f, limit))
-	return file{content, info.Mode().Perm()}, err
+	return file{content: content, mode: info.Mode().Perm()}, err
 }
 
 // mirror adds the entries of a directory, whose path is relative to the current one.
@@ -129,37 +133,86 @@ func (l *layout) mirror(here, dir string, results []string) error {
 		if _, isTemplate := l.templates[name]; isTemplate || slices.Contains(results, name) {
 			continue
 		}
-		if entry.IsDir() && (holdsResult || l.fits(path)) {
+		if entry.IsDir() && (holdsResult || l.fits(path) || holdsDatabase(path)) {
 			l.dirs = append(l.dirs, name)
 			if err := l.mirror(here, name, results); err != nil {
 				return err
 			}
 			continue
 		}
-		if entry.Type().IsRegular() && l.copiedBytes < maxCopiedBytes {
-			if f, err := readFile(path, maxCopiedFile); err == nil {
-				l.files[name], l.copiedBytes = f, l.copiedBytes+int64(len(f.content))
-				continue
-			}
+		if f, ok := l.copyOf(path, entry); ok {
+			l.files[name] = f
+			continue
 		}
-		if l.links[name] = path; entry.IsDir() {
+		l.links[name] = path
+		if info, err := os.Stat(path); err == nil && info.IsDir() {
 			l.linkedDirs = append(l.linkedDirs, name)
+		} else {
+			l.linkedFiles = append(l.linkedFiles, name)
 		}
 	}
 	return nil
 }
 
+// copyOf returns the copy of a file, or false if it must be linked. A symbolic link is followed only to a database,
+// because an interpreter or a script may find its libraries by its real path.
+func (l *layout) copyOf(path string, entry fs.DirEntry) (file, bool) {
+	info, err := os.Stat(path)
+	if err != nil || !info.Mode().IsRegular() {
+		return file{}, false
+	}
+	start, err := readStart(path, len(sqliteHeader))
+	database := databaseName.MatchString(path) || start == sqliteHeader
+	switch size := info.Size(); {
+	case err != nil || !database && !entry.Type().IsRegular():
+		return file{}, false
+	case database: // A database and its journal must be read at the same time, whatever their sizes.
+	case size <= maxSmallFile && l.smallBytes+size <= maxSmallBytes:
+		f, err := readFile(path, maxSmallFile)
+		l.smallBytes += size
+		return f, err == nil
+	case size > maxCopiedFile || l.copiedBytes+size > maxCopiedBytes:
+		return file{}, false
+	default:
+		l.copiedBytes += size
+	}
+	return file{source: path, mode: info.Mode().Perm()}, true
+}
+
+// databaseName matches the usual names of embedded databases and of their journals.
+var databaseName = regexp.MustCompile(`(?i)\.(db3?|sqlite3?|duckdb|mdb|bolt)(\.wal)?$|-(wal|shm|journal)$`)
+
+const sqliteHeader = "SQLite format 3\x00"
+
+// readStart returns up to n bytes from the beginning of a file.
+func readStart(path string, n int) (string, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	start, err := io.ReadAll(io.LimitReader(f, int64(n)))
+	return string(start), err
+}
+
+// holdsDatabase reports whether a directory can be mirrored, and one of its own files has the name of a database.
+func holdsDatabase(dir string) bool {
+	entries, err := os.ReadDir(dir)
+	return err == nil && len(entries) <= maxEntries && filepath.Base(dir) != ".git" &&
+		slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return !e.IsDir() && databaseName.MatchString(e.Name()) })
+}
+
 // fits reports whether a directory can be read, and is small enough to be copied with everything in it.
 func (l *layout) fits(dir string) bool {
-	entries, size := len(l.dirs)+len(l.files)+len(l.links), l.copiedBytes
+	entries, size := len(l.dirs)+len(l.files)+len(l.links), l.smallBytes
 	return filepath.Base(dir) != ".git" && filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		if info, err := entry.Info(); err == nil && info.Size() <= maxCopiedFile {
+		if info, err := entry.Info(); err == nil && info.Size() <= maxSmallFile {
 			size += info.Size()
 		}
-		if entries++; entries > maxCopiedEntries || size > maxCopiedBytes {
+		if entries++; entries > maxCopiedEntries || size > maxSmallBytes {
 			return errors.New("the directory is too large")
 		}
 		return nil
@@ -179,7 +232,7 @@ func (l *layout) create(dir string, fill *strings.Replacer) error {
 		errs = append(errs, f.write(filepath.Join(dir, name)))
 	}
 	for name, f := range l.templates {
-		errs = append(errs, file{[]byte(fill.Replace(string(f.content))), f.mode}.write(filepath.Join(dir, name)))
+		errs = append(errs, file{content: []byte(fill.Replace(string(f.content))), mode: f.mode}.write(filepath.Join(dir, name)))
 	}
 	if err := cmp.Or(errs...); err != nil {
 		return fmt.Errorf("cannot make the program's directory: %w", err)
@@ -188,8 +241,26 @@ func (l *layout) create(dir string, fill *strings.Replacer) error {
 }
 
 func (f file) write(path string) error {
-	// A child that is being started would hold the open file for a moment, during which nothing can execute it.
-	syscall.ForkLock.RLock()
-	defer syscall.ForkLock.RUnlock()
-	return os.WriteFile(path, f.content, f.mode)
+	if f.mode&0o111 != 0 {
+		// A child that is being started would hold the open file for a moment, during which nothing can execute it.
+		syscall.ForkLock.RLock()
+		defer syscall.ForkLock.RUnlock()
+	}
+	if f.source == "" {
+		return os.WriteFile(path, f.content, f.mode)
+	}
+	from, err := os.Open(f.source)
+	if errors.Is(err, fs.ErrNotExist) { // a journal exists only while its database is in use
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	to, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, f.mode)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(to, from)
+	return cmp.Or(err, to.Close())
 }

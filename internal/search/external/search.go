@@ -99,7 +99,7 @@ func (s *search) run(ctx context.Context) error {
 	}
 	if unchecked := s.baseline.profile.unchecked; len(unchecked) > 0 && len(s.Outputs) == 0 && s.Check == "" {
 		s.warnf("only stdout is checked, but the program also writes tokens to %s; if those are its results, name the place with --out", strings.Join(unchecked, " and "))
-		s.sayf("%s", s.report.Warnings[0])
+		s.sayf("%s", s.report.Warnings[len(s.report.Warnings)-1])
 	}
 	queue := s.schedules()
 	s.sayf("%d runs with faults, %d side by side", len(queue), min(s.pool.size, len(queue)))
@@ -125,11 +125,22 @@ func (s *search) run(ctx context.Context) error {
 	return s.checkCoverage()
 }
 
+// warnOfLinks names everything through which a run can change the user's files. Linked directories are usual, such as
+// .venv, so they are no warning of the report.
+func (s *search) warnOfLinks() {
+	const format = "these %s are not copied, so all runs share them, and a write changes your original: %s"
+	if dirs := slices.DeleteFunc(slices.Clone(s.layout.linkedDirs), func(name string) bool { return name == ".git" }); len(dirs) > 0 {
+		s.sayf(format, "directories", strings.Join(dirs, ", "))
+	}
+	if files := strings.Join(s.layout.linkedFiles, ", "); files != "" {
+		s.sayf(format, "files", files)
+		s.warnf(format, "files", files)
+	}
+}
+
 // runBaseline runs the program without faults, and derives from its cost how many runs fit side by side.
 func (s *search) runBaseline(ctx context.Context) error {
-	if linked := slices.DeleteFunc(slices.Clone(s.layout.linkedDirs), func(name string) bool { return name == ".git" }); len(linked) > 0 {
-		s.sayf("these directories are not copied, so all runs share them, and a write changes your original: %.300s", strings.Join(linked, ", "))
-	}
+	s.warnOfLinks()
 	s.sayf("running %s without faults", s.Name)
 	for attempt := 1; ; attempt++ {
 		self, children := ownCPU()
