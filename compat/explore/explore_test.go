@@ -183,6 +183,14 @@ func TestInstances_GetTheirOwnPortsAndFiles(t *testing.T) {
 	require.Len(t, must(os.ReadDir(s.Dir)), 2, "the program's files stay out of the user's directory")
 }
 
+// The first instance writes where --check does not read, so the outcome does not depend on the group's assignment.
+func TestInstances_WithTheirOwnDatabasesAreAWrongSetup(t *testing.T) {
+	t.Parallel()
+	s := newSearch(t, "--instances", "2", "--runs", "1", "--quiet", "500ms", "--setup", "touch {shared}/out.txt; test {instance} = 1 || ln -s {shared}/out.txt .",
+		"--check", "touch out.txt; cat out.txt", "program", "-file", "{shared}/out.txt")
+	require.Contains(t, s.report(t, "error").Summary, "app-2 has results in its own directory. Let the instances share their database: put it in {shared}")
+}
+
 func TestAWrongSetup_GetsItsCauseAndRemedy(t *testing.T) {
 	t.Parallel()
 	for want, args := range map[string][]string{

@@ -108,8 +108,33 @@ func (r *run) countResults(ctx context.Context) (tally, error) {
 	if r.search.Check == "" {
 		return t, nil
 	}
-	err := r.runCheck(ctx, newTokenScanner(r.prefix, func(number int) { t.add("check", number) }))
+	fatal, err := r.runCheck(ctx, 1, &t)
+	if fatal {
+		r.abort(err)
+	}
 	return t, err
+}
+
+// checkOtherInstances returns an error if --check finds one of the missing results in the directory of another instance
+// than the first. Such a result is not lost: the instances do not share their database.
+func (r *run) checkOtherInstances(ctx context.Context, missing []Record) error {
+	if r.search.Check == "" || len(missing) == 0 {
+		return nil
+	}
+	for number := 2; number <= len(r.instances); number++ {
+		var there tally
+		_, _ = r.runCheck(ctx, number, &there) // an instance without work may have no database
+		if len(there.missing(missing)) == len(missing) {
+			continue
+		}
+		// A program that still runs may have written the result to a shared database in the meantime.
+		first, _ := r.countResults(ctx)
+		if still := first.missing(missing); len(there.missing(still)) < len(still) {
+			return fmt.Errorf("--check reads only the directory of %s, but %s has results in its own directory. Let the instances share their "+
+				"database: put it in {shared}, as in {shared}/shop.db, both for the program and in --check", r.instances[0].name, r.instances[number-1].name)
+		}
+	}
+	return nil
 }
 
 // resultFiles returns the files of --out that exist, each once, even if several instances share it. It ends the run if one
@@ -136,31 +161,30 @@ func (r *run) resultFiles() (paths []string) {
 	return paths
 }
 
-// runCheck runs the command of --check in the directory of the first instance.
-func (r *run) runCheck(ctx context.Context, stdout io.Writer) error {
+// runCheck runs the command of --check in the directory of the instance with that number, and adds the results to t.
+// fatal is true for an error that a further try would repeat.
+func (r *run) runCheck(ctx context.Context, instance int, t *tally) (fatal bool, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, maxCheckTime, fmt.Errorf("it has not ended after %v", maxCheckTime))
 	defer cancel()
-	first := r.instances[0]
-	env, fill := first.variables(r.checkRelay, 1)
+	in := r.instances[instance-1]
+	env, fill := in.variables(r.checkRelay, instance)
+	stdout := newTokenScanner(r.prefix, func(number int) { t.add("check", number) })
 	var stderr tail
-	err := r.search.cleanup.run(ctx, command{[]string{shell, "-c", fill.Replace(r.search.Check)}, env, first.dir, stdout, &stderr})
+	err = r.search.cleanup.run(ctx, command{[]string{shell, "-c", fill.Replace(r.search.Check)}, env, in.dir, stdout, &stderr})
 	status := -1
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		status = exit.ExitCode()
 	}
 	complaint := strings.Join(lastLines(stderr.String(), 1), "")
 	if err == nil || status == 1 && complaint == "" { // grep has found nothing
-		return nil
+		return false, nil
 	}
 	err = fmt.Errorf("the command of --check has failed: %w", err)
 	if complaint != "" {
 		err = fmt.Errorf("%w: %s", err, complaint)
 	}
 	const notExecutable, notFound = 126, 127
-	if status == notExecutable || status == notFound || ctx.Err() != nil {
-		r.abort(err)
-	}
-	return err
+	return status == notExecutable || status == notFound || ctx.Err() != nil, err
 }
 
 // lastLines returns up to n lines from the end of a text, without empty ones, and shortens long ones.

@@ -13,6 +13,9 @@ func (s *story) reportStall(cause string) error {
 	records := s.records()
 	results, _ := s.countResults(s.life)
 	missing := results.missing(records)
+	if err := s.checkOtherInstances(s.life, missing); err != nil {
+		return err
+	}
 	if s.profile == nil && len(records) > 0 && len(missing) == len(records) {
 		return s.noResults()
 	}

@@ -37,6 +37,9 @@ func (s *story) checkResults(ctx context.Context) error {
 	if kind == "" {
 		return nil
 	}
+	if err := s.checkOtherInstances(ctx, results.missing(records)); err != nil {
+		return err
+	}
 	if kind == lost && s.stallCause != "" && !s.hasAbandoned(affected) {
 		return errStall
 	}

@@ -1,0 +1,33 @@
+package external
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestCheck_TellsALossFromAResultInAnotherInstancesDirectory(t *testing.T) {
+	if checkSystem() != nil {
+		t.Skip("the search does not run on this system")
+	}
+	cleanup, err := startCleanup()
+	require.NoError(t, err)
+	defer cleanup.close()
+	r := &run{search: &search{Options: Options{Check: "cat results"}, cleanup: cleanup}, prefix: testPrefix, checkRelay: &relay{}}
+	for _, name := range []string{"app-1", "app-2", "app-3"} {
+		r.instances = append(r.instances, &instance{run: r, name: name, dir: t.TempDir()})
+	}
+	write := func(instance int, content string) {
+		require.NoError(t, os.WriteFile(filepath.Join(r.instances[instance-1].dir, "results"), []byte(content+"\n"), 0o666))
+	}
+	missing := makeRecords(2, func(*Options) {})[1:]
+	write(1, token(1))
+	write(3, token(1))
+	require.NoError(t, r.checkOtherInstances(t.Context(), missing), "no instance has the result")
+	write(3, token(2))
+	require.ErrorContains(t, r.checkOtherInstances(t.Context(), missing), "app-3 has results in its own directory")
+	write(1, token(2))
+	require.NoError(t, r.checkOtherInstances(t.Context(), missing), "the result has come late")
+}
