@@ -1,6 +1,8 @@
 package external
 
 import (
+	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -128,6 +130,26 @@ func TestParallelism_FollowsTheCost(t *testing.T) {
 	require.Equal(t, 2, parallelism(cost{cpu: 8 * time.Second}, 14*time.Second, 2, 0))
 	require.Equal(t, 1, parallelism(cost{cpu: time.Minute}, 14*time.Second, 2, 0))
 	require.Equal(t, 4, parallelism(cost{cpu: time.Second, memory: gib}, time.Minute, 8, 8*gib))
+}
+
+func TestRepeatWithoutFaults_SuspectsKeptStateOnlyIfEveryRunFails(t *testing.T) {
+	failed, passed := result{finding: &Finding{Kind: stall}}, result{}
+	for _, c := range []struct {
+		runs []result
+		want string
+	}{
+		{[]result{failed, failed}, "keeps state between runs"},
+		{[]result{passed}, "fails intermittently without faults"},
+		{[]result{failed, passed}, "fails intermittently without faults"},
+		{[]result{{err: errors.New("its port is in use")}}, "its port is in use"},
+	} {
+		p := pool{size: 1, play: func(_ context.Context, s explore.Schedule) (res result) {
+			res, c.runs = c.runs[0], c.runs[1:]
+			return res
+		}}
+		require.ErrorContains(t, repeatWithoutFaults(t.Context(), p, 1, failed).err, c.want)
+		require.Empty(t, c.runs)
+	}
 }
 
 func TestOptions_NameWhatIsWrong(t *testing.T) {

@@ -17,6 +17,7 @@ const (
 	replayRuns     = 5 // of the schedule of --replay, unless --runs is given
 	confirmRuns    = 3 // of a shrunk schedule, with real timeouts
 	maxUnconfirmed = 3 // failures that real timeouts do not repeat, before the search gives up
+	controlRuns    = 2 // without faults, after a failure
 	baselineRuns   = 3 // of the run without faults, if librdkafka's known stall ends it
 )
 
@@ -201,7 +202,11 @@ func (s *search) firstFailure(ctx context.Context, queue []explore.Schedule) (fa
 // examine shrinks a failure and confirms it. It becomes the report's finding, or one of the unconfirmed ones. First, further
 // runs without faults show whether the runs disturb each other.
 func (s *search) examine(ctx context.Context, failed result) error {
-	switch control := s.firstFinding(ctx, explore.Schedule{Seed: s.Seed}, min(2, s.pool.size), s.RealTimeouts); {
+	control := failed
+	if len(failed.outcome.Injected()) > 0 { // otherwise that run has failed without a fault already
+		control = s.firstFinding(ctx, explore.Schedule{Seed: s.Seed}, min(controlRuns, s.pool.size), s.RealTimeouts)
+	}
+	switch {
 	case control.err != nil:
 		return s.setupError(ctx, control)
 	case control.finding == nil:
@@ -209,9 +214,8 @@ func (s *search) examine(ctx context.Context, failed result) error {
 		s.report.Finding = s.keep(control, true)
 		return nil
 	default:
-		control.err = fmt.Errorf("the program has passed its first run, and fails a later one without any fault (%s: %s). It probably keeps "+
-			"state between runs, such as offsets in a database. Reset that state with --setup, and give --parallel 1", control.finding.Kind, control.finding.Message)
-		return s.setupError(ctx, control)
+		s.sayf("the program has failed without any fault; trying whether that repeats")
+		return s.setupError(ctx, repeatWithoutFaults(ctx, s.poolWith(s.RealTimeouts), s.Seed, control))
 	}
 	// Each try of a stall waits for the whole limit, which is too much for a shorter duration of one fault.
 	if s.replay == nil && (failed.finding.Kind != stall || len(failed.outcome.Schedule.Faults) > 1) {
@@ -233,6 +237,31 @@ func (s *search) examine(ctx context.Context, failed result) error {
 		s.report.Unconfirmed = append(s.report.Unconfirmed, s.keep(failed, false))
 	}
 	return nil
+}
+
+// repeatWithoutFaults explains a run that has failed without faults, although the first run has passed. It returns a
+// run with an error. State that an earlier run has left behind makes every further run fail.
+func repeatWithoutFaults(ctx context.Context, p pool, seed uint64, failed result) result {
+	var last result
+	p.run(ctx, slices.Repeat([]explore.Schedule{{Seed: seed}}, controlRuns), func(res result) (_ []explore.Schedule, stop bool) {
+		last = res
+		return nil, res.finding == nil
+	})
+	switch f := failed.finding; {
+	case last.err != nil:
+		return last
+	case last.finding != nil:
+		failed.err = fmt.Errorf("the program has passed its first run, and fails %d later ones without any fault (%s: %s). It probably keeps "+
+			"state between runs, such as offsets in a database. Reset that state with --setup, and give --parallel 1", controlRuns+1, f.Kind, f.Message)
+	default:
+		remedy := "Look for the reason in its log, and in its client library"
+		if p.size > 1 {
+			remedy += "; if the runs share a database or a file, give --parallel 1"
+		}
+		failed.err = fmt.Errorf("the program fails intermittently without faults, so the search cannot tell what a fault does. "+
+			"One run has failed (%s: %s), and an earlier and a later one have not. %s", f.Kind, f.Message, remedy)
+	}
+	return failed
 }
 
 // firstFinding runs a schedule up to n times, and returns the first run with a finding or an error, if there is one.
