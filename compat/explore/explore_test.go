@@ -100,6 +100,9 @@ func TestReplay_FindsTheBugAndPassesTheFix(t *testing.T) {
 		"a write that the commit overtakes": {
 			"--out topic:invoices", "-topic invoices", "no-flush", "when app sends Produce #2: crash app for 100ms", "lost", "the program committed the record before",
 		},
+		"work that is marked as done too early": {
+			"--out topic:invoices", "-topic invoices", "marks-first", "when app sends Produce #2: crash app for 100ms", "lost", "mark work as done before the write",
+		},
 		"an isolated leader": {"--out topic:invoices", "-topic invoices", "acks=1", "when app sends Produce #3: isolate peer for 20s", "lost", "acks=1"},
 		"a transaction": {
 			"--out topic:invoices --topic audit --expect once", "-protocol transaction", "outside", "when app sends EndTxn #2: crash app for 100ms",

@@ -96,6 +96,9 @@ func program(args []string) {
 			case *offsets != "" && os.Mkdir(fmt.Sprintf("%s/%d-%d", *offsets, order.Partition, order.Offset), 0o777) != nil:
 				commit(order)
 				continue
+			case *bug == "marks-first" && os.Mkdir(fmt.Sprintf("done-%d-%d", order.Partition, order.Offset), 0o777) != nil:
+				commit(order)
+				continue
 			case *bug == "commit-first":
 				commit(order)
 			case *bug == "hangs" && restarted:

@@ -44,6 +44,13 @@ func causeOfLoss(r recordHistory, c circumstances) string {
 		return "the program writes with acks=0, so it does not learn that no broker has stored a result. Set acks=all"
 	case r.write == acknowledged && r.acks == 1:
 		return "the program writes with acks=1. The leader acknowledged the result, and lost its leadership before a follower had a copy. Set acks=all"
+	case r.ignoredAfterRestart():
+		without := "a result"
+		if len(c.outputs.topics) > 0 {
+			without = "trying to write a result"
+		}
+		return "a later start of the program got the record again, and committed it without " + without + ". " +
+			"Does the program mark work as done before the write, for example in a database? Mark it only after the result is safe"
 	case r.inTransaction && r.committed && !r.committedInTransaction:
 		return "the result was written in a transaction that was not committed, but the offset was committed outside it. " +
 			"Commit the offsets in the transaction (sendOffsetsToTransaction)"

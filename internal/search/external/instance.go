@@ -142,6 +142,7 @@ func (in *instance) main(ctx context.Context, link *explore.Process) error {
 		p.awaitTermination(in.run.life)
 	}
 	byItself := !p.signalled.Load() && ctx.Err() == nil
+	p.client.endedEarly.Store(!in.run.ending.Load())
 	p.end()
 	in.current.Store(nil)
 	fmt.Fprintf(&in.log, "\n%s %s: the process has ended: %v\n", logMark, in.run.clock(), p.cmd.ProcessState)

@@ -140,6 +140,42 @@ func TestTraffic_NamesTheCauseOfALoss(t *testing.T) {
 	}
 }
 
+func TestTraffic_NoticesARecordThatALaterStartIgnores(t *testing.T) {
+	const ignored = "got the record again, and committed it without trying to write a result"
+	for name, c := range map[string]struct {
+		firstWrites, secondWrites, secondCrashes bool
+		want                                     string
+	}{
+		"a crash during the write":       {firstWrites: true, want: ignored},
+		"a crash before the write":       {want: ignored},
+		"the later start writes too":     {firstWrites: true, secondWrites: true, want: "before a broker had acknowledged"},
+		"the later start could not work": {secondCrashes: true, want: "before it had sent the result"},
+	} {
+		traffic, first, second := newTraffic(), newClient(), newClient()
+		batch := kmsg.RecordBatch{Magic: 2, Records: []byte(token(1))}
+		batch.Length = int32(len(batch.AppendTo(nil)) - 12)
+		work := func(process *client, writes bool) {
+			traffic.request(process, &kmsg.FetchRequest{}, time.Now())(&kmsg.FetchResponse{Topics: []kmsg.FetchResponseTopic{{
+				Topic: "orders", Partitions: []kmsg.FetchResponseTopicPartition{{RecordBatches: batch.Records}},
+			}}})
+			if writes {
+				traffic.request(process, &kmsg.ProduceRequest{Acks: -1, Topics: []kmsg.ProduceRequestTopic{{
+					Topic: "invoices", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: batch.AppendTo(nil)}},
+				}}}, time.Now())
+			}
+		}
+		work(first, c.firstWrites)
+		first.endedEarly.Store(true)
+		work(second, c.secondWrites)
+		traffic.request(second, &kmsg.OffsetCommitRequest{Topics: []kmsg.OffsetCommitRequestTopic{{
+			Topic: "orders", Partitions: []kmsg.OffsetCommitRequestTopicPartition{{Offset: 1}},
+		}}}, time.Now())
+		second.endedEarly.Store(c.secondCrashes)
+		_, cause := explain(lost, *traffic.records[0], circumstances{faults: true, outputs: outputs{topics: []string{"invoices"}}})
+		require.Contains(t, cause, c.want, name)
+	}
+}
+
 func TestTraffic_TellsTheLatestOffsetFromAStoredPosition(t *testing.T) {
 	for asksForLatest, want := range map[bool]string{true: "starts at the latest offset", false: "stores its position before"} {
 		traffic, c := newTraffic(), newClient()

@@ -1,9 +1,11 @@
 package external
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -49,6 +51,21 @@ type recordHistory struct {
 
 	committed, committedInTransaction bool
 	writeAtCommit                     writeState
+
+	// These are the first and the newest process that got it, the newest that wrote its result, and the first that committed it.
+	firstReader, lastReader, writer, committer *client
+}
+
+func (r *recordHistory) deliverTo(c *client) {
+	r.deliveries++
+	r.firstReader, r.lastReader = cmp.Or(r.firstReader, c), c
+}
+
+// ignoredAfterRestart reports whether the record's first process has ended, and another one has got the record again and
+// committed it without a write. That process must have stayed until the end, or a fault may have kept it from writing.
+func (r *recordHistory) ignoredAfterRestart() bool {
+	c := r.committer
+	return c != nil && c == r.lastReader && c != r.writer && r.firstReader.endedEarly.Load() && !c.endedEarly.Load()
 }
 
 type writeState int
@@ -62,6 +79,7 @@ const (
 
 // A client is what the traffic shows of one process.
 type client struct {
+	endedEarly       atomic.Bool // it has ended before its run did
 	connected        bool
 	positions        map[int32]int64 // the newest fetch offset in each partition of the input; -1 for a share group
 	latest           map[int32]int64 // the latest offsets in the input that it has asked for
@@ -144,19 +162,19 @@ func (t *traffic) request(c *client, request kmsg.Request, now time.Time) func(k
 		return t.metadataResponse
 	case *kmsg.FetchRequest:
 		t.fetch(c, q)
-		return t.fetchResponse
+		return func(r kmsg.Response) { t.fetchResponse(c, r) }
 	case *kmsg.ListOffsetsRequest:
 		return func(r kmsg.Response) { t.listOffsetsResponse(c, q, r.(*kmsg.ListOffsetsResponse)) }
 	case *kmsg.ProduceRequest:
-		return t.produce(q, now)
+		return t.produce(c, q, now)
 	case *kmsg.OffsetCommitRequest, *kmsg.ShareAcknowledgeRequest:
-		t.commit(request)
+		t.commit(c, request)
 	case *kmsg.AddOffsetsToTxnRequest:
 		c.offsetsAdded = now
 	case *kmsg.EndTxnRequest:
 		c.offsetsAdded = time.Time{}
 	case *kmsg.TxnOffsetCommitRequest:
-		t.commit(request)
+		t.commit(c, request)
 		return func(r kmsg.Response) {
 			topics := r.(*kmsg.TxnOffsetCommitResponse).Topics
 			if len(topics) > 0 && len(topics[0].Partitions) > 0 && !kerr.IsRetriable(kerr.ErrorForCode(topics[0].Partitions[0].ErrorCode)) {
@@ -164,7 +182,7 @@ func (t *traffic) request(c *client, request kmsg.Request, now time.Time) func(k
 			}
 		}
 	case *kmsg.ShareFetchRequest:
-		t.commit(request)
+		t.commit(c, request)
 		return func(r kmsg.Response) { t.shareFetchResponse(c, q, r.(*kmsg.ShareFetchResponse)) }
 	case *kmsg.OffsetFetchRequest:
 		c.offsetFetchFailed = time.Time{}
@@ -251,12 +269,12 @@ func (t *traffic) fetch(c *client, q *kmsg.FetchRequest) {
 	}
 }
 
-func (t *traffic) fetchResponse(r kmsg.Response) {
+func (t *traffic) fetchResponse(c *client, r kmsg.Response) {
 	for _, topic := range r.(*kmsg.FetchResponse).Topics {
 		for _, p := range topic.Partitions {
 			if t.topic(topic.Topic, topic.TopicID) == t.input {
 				for _, record := range t.recordsIn(p.RecordBatches) {
-					record.deliveries++
+					record.deliverTo(c)
 				}
 			}
 		}
@@ -276,7 +294,7 @@ func (t *traffic) shareFetchResponse(c *client, q *kmsg.ShareFetchRequest, r *km
 		for _, p := range topic.Partitions {
 			for _, acquired := range p.AcquiredRecords {
 				if t.topics[topic.TopicID] == t.input {
-					t.each(p.Partition, acquired.FirstOffset, acquired.LastOffset+1, func(record *recordHistory) { record.deliveries++ })
+					t.each(p.Partition, acquired.FirstOffset, acquired.LastOffset+1, func(record *recordHistory) { record.deliverTo(c) })
 				}
 			}
 		}
@@ -284,7 +302,7 @@ func (t *traffic) shareFetchResponse(c *client, q *kmsg.ShareFetchRequest, r *km
 }
 
 // commit notes the records that a request commits, or acknowledges as final.
-func (t *traffic) commit(request kmsg.Request) {
+func (t *traffic) commit(c *client, request kmsg.Request) {
 	before := t.commits
 	cover := func(topic string, partition int32, from, to int64) {
 		if topic != t.input {
@@ -292,7 +310,7 @@ func (t *traffic) commit(request kmsg.Request) {
 		}
 		t.each(partition, from, to, func(r *recordHistory) {
 			if !r.committed {
-				t.commits = before + 1
+				t.commits, r.committer = before+1, c
 				r.committed, r.committedInTransaction, r.writeAtCommit = true, request.Key() == kmsg.TxnOffsetCommit.Int16(), r.write
 			}
 		})
@@ -336,7 +354,7 @@ func (t *traffic) commit(request kmsg.Request) {
 }
 
 // produce notes the results that a request writes.
-func (t *traffic) produce(q *kmsg.ProduceRequest, now time.Time) func(kmsg.Response) {
+func (t *traffic) produce(c *client, q *kmsg.ProduceRequest, now time.Time) func(kmsg.Response) {
 	type topicPartition struct {
 		topic     string
 		partition int32
@@ -359,7 +377,7 @@ func (t *traffic) produce(q *kmsg.ProduceRequest, now time.Time) func(kmsg.Respo
 			for _, r := range records {
 				const transactional = 0x10
 				r.write, r.acks, r.idempotent, r.inTransaction = sent, q.Acks, batch.ProducerID >= 0, batch.Attributes&transactional != 0
-				r.writes++
+				r.writes, r.writer = r.writes+1, c
 				t.lastWrite = now
 			}
 		}
