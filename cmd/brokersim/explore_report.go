@@ -77,7 +77,7 @@ func printReport(out, errs io.Writer, r external.Report) {
 		fmt.Fprintf(out, "%s\n\n", admin.EscapeText(paragraph))
 	}
 	printLines(out, "What happened:", f.Timeline)
-	printLines(out, "To run it again, add:", []string{"--replay " + shellQuote(f.Replay)})
+	printLines(out, `To run it again, add this before "--":`, []string{"--replay " + shellQuote(f.Replay)})
 	printLines(out, "The program's logs:", f.Logs)
 	if f.Viewer != "" {
 		printLines(out, "The run in the viewer:", []string{f.Viewer})

@@ -139,6 +139,7 @@ func TestSearch_ShrinksConfirmsAndExplainsAFailure(t *testing.T) {
 	text := s.stdout.String()
 	require.Regexp(t, `lost: record \d+ \(orders-\d, offset \d+, token \d{15}\) has no result in stdout`, text)
 	require.Contains(t, text, "This is confirmed")
+	require.Contains(t, text, `To run it again, add this before "--":`)
 	require.Contains(t, text, "--replay 'seed 1; when billing gets OffsetCommit #1: crash billing for 100ms'")
 	require.Contains(t, s.stderr.String(), "confirming that with Kafka's real timeouts")
 	for suffix, content := range map[string]string{"billing.log": "invoice for", "viewer.html": "has no result in stdout"} {
@@ -204,7 +205,7 @@ func TestAWrongSetup_GetsItsCauseAndRemedy(t *testing.T) {
 		"has asked for orders; name its input with --in":         {"--in", "order", "--stall", "3s", "program"},
 		"the command of --setup has failed":                      {"--setup", "false", "program"},
 		"the command of --check has failed: exit status 127":     {"--check", "no-such-command", "program"},
-		"no fault took place in 1 run":                           {"--runs", "1", "--replay", "at 1s: crash billing for 1s", "program"},
+		"no fault took place in 1 run":                           {"--runs", "1", "--replay", "when app sends EndTxn #1: crash app for 1s", "program"},
 		`begin with "env"`:                                       {"--", "DEBUG=1", "true"},
 		`"b" belongs to no flag`:                                 {"--key", "a", "b", "program"},
 		`cannot start "no-such-program"`:                         {"--", "no-such-program"},

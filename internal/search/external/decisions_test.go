@@ -154,18 +154,22 @@ func TestRepeatWithoutFaults_SuspectsKeptStateOnlyIfEveryRunFails(t *testing.T) 
 
 func TestOptions_NameWhatIsWrong(t *testing.T) {
 	for want, change := range map[string]func(*Options){
-		"the program is missing":       func(o *Options) { o.Command = nil },
-		"--in is missing":              func(o *Options) { o.Input = "" },
-		`"a b" cannot be a topic`:      func(o *Options) { o.Topics = []string{"a b"} },
-		"give a number from 1 to 16":   func(o *Options) { o.Instances = 0 },
-		`--name "broker" cannot`:       func(o *Options) { o.Name = "broker" },
-		`did you mean "once"`:          func(o *Options) { o.Expect = "onec" },
-		"put {token} into --record":    func(o *Options) { o.Values = []string{"{}"} },
-		"use stdout, stderr, file:":    func(o *Options) { o.Outputs = []string{"invoices"} },
-		"topic that the search feeds":  func(o *Options) { o.Outputs = []string{"topic:orders"} },
-		`--only: there is no fault`:    func(o *Options) { o.Only = []string{"explode"} },
-		"--replay: line 2 of the":      func(o *Options) { o.Replay = "seed 1; crash app" },
-		"--template: stat missing.cfg": func(o *Options) { o.Templates = []string{"missing.cfg"} },
+		"the program is missing":                   func(o *Options) { o.Command = nil },
+		"--in is missing":                          func(o *Options) { o.Input = "" },
+		`"a b" cannot be a topic`:                  func(o *Options) { o.Topics = []string{"a b"} },
+		"give a number from 1 to 16":               func(o *Options) { o.Instances = 0 },
+		`--name "broker" cannot`:                   func(o *Options) { o.Name = "broker" },
+		`did you mean "once"`:                      func(o *Options) { o.Expect = "onec" },
+		"put {token} into --record":                func(o *Options) { o.Values = []string{"{}"} },
+		"use stdout, stderr, file:":                func(o *Options) { o.Outputs = []string{"invoices"} },
+		"topic that the search feeds":              func(o *Options) { o.Outputs = []string{"topic:orders"} },
+		`--only: there is no fault`:                func(o *Options) { o.Only = []string{"explode"} },
+		"--replay: line 2 of the":                  func(o *Options) { o.Replay = "seed 1; crash app" },
+		`put it before "--"`:                       func(o *Options) { o.Command = []string{"sh", "--replay", "seed 4; at 1s: crash app for 1s"} },
+		"among the program's arguments":            func(o *Options) { o.Command = []string{"sh", "--replay=seed 1"} },
+		"runs billing; give the --name":            func(o *Options) { o.Name, o.Replay = "billing", "when app sends Produce #2: kill peer for 1s" },
+		`"app", but this search runs app-1, app-2`: func(o *Options) { o.Instances, o.Replay = 2, "at 1s: crash app for 1s" },
+		"--template: stat missing.cfg":             func(o *Options) { o.Templates = []string{"missing.cfg"} },
 	} {
 		o := Defaults()
 		o.Command, o.Input = []string{"sh"}, "orders"
@@ -176,5 +180,30 @@ func TestOptions_NameWhatIsWrong(t *testing.T) {
 		}
 		require.ErrorContains(t, err, want)
 		require.Equal(t, "error", report.Verdict)
+	}
+}
+
+func TestOptions_AcceptTheClustersNamesAndAProgramsOwnReplayFlag(t *testing.T) {
+	o := Defaults()
+	o.Command = []string{"sh", "--replay", "events.log", "--replay=", "--replay"}
+	o.Replay = "at 1s: kill broker-2 for 1s; when cluster reports leader.elected #1: kill coordinator for 1s; when app gets Fetch #1: isolate peer for 1s"
+	schedule, err := o.replaySchedule()
+	require.NoError(t, err)
+	require.Len(t, schedule.Faults, 3)
+}
+
+func TestReport_CountsAFaultAtAResponseAndExplainsTheMissedOnes(t *testing.T) {
+	schedule, err := parseSchedule("when app gets Produce #1: crash app for 1s; when app sends Produce #200: crash app for 1s; " +
+		"when app sends Prodcue #1: crash app for 1s; at 50s: crash app for 1s")
+	require.NoError(t, err)
+	s := &search{report: Report{Faults: map[string]int{}, Requests: []string{"Produce", "Fetch"}}}
+	s.count(result{outcome: explore.Outcome{
+		Schedule: schedule, Survey: survey(map[string]int{"Produce": 28}), Faults: []explore.FaultResult{{Injected: true}, {}, {}, {}},
+	}})
+	require.Contains(t, s.exercised(0), "at 1 of the 2 kinds of request")
+	require.Len(t, s.report.missed, 3)
+	for i, want := range []string{`"app sends Produce" had only reached #28`, `did you mean "Produce"?`, "its last records before that time"} {
+		require.Contains(t, s.report.missed[i], want)
+		require.NotRegexp(t, "Calm|story", s.report.missed[i])
 	}
 }

@@ -65,9 +65,12 @@ func (s *search) warnf(format string, args ...any) {
 // count adds a run with faults to the report.
 func (s *search) count(res result) {
 	r := &s.report
-	r.Runs, r.Records, r.missed = r.Runs+1, r.Records+res.records, res.outcome.Missed()
+	r.Runs, r.Records, r.missed = r.Runs+1, r.Records+res.records, missedFaults(res.outcome)
 	for _, f := range res.outcome.Injected() {
 		r.Faults[f.Kind]++
+		if request := f.Point.Object; slices.Contains(r.Requests, request) && !slices.Contains(s.hit, request) {
+			s.hit = append(s.hit, request)
+		}
 	}
 	if faults := res.outcome.Schedule.Faults; len(faults) == 1 && faults[0].Point == explore.Sends(faults[0].Point.Actor, faults[0].Point.Object) {
 		key := explore.Fault{Kind: faults[0].Kind, Point: explore.Point{Object: faults[0].Point.Object}}
@@ -198,15 +201,9 @@ func (s *search) exercised(took time.Duration) string {
 	for _, kind := range slices.Sorted(maps.Keys(r.Faults)) {
 		faults = append(faults, fmt.Sprintf("%s %d", kind, r.Faults[kind]))
 	}
-	hit := map[string]bool{}
-	for f, injected := range s.covered {
-		if injected {
-			hit[f.Point.Object] = true
-		}
-	}
 	where := ""
 	if s.replay == nil {
-		where = fmt.Sprintf(" at %d of the %d kinds of request that it sends", len(hit), len(r.Requests))
+		where = fmt.Sprintf(" at %d of the %d kinds of request that it sends", len(s.hit), len(r.Requests))
 	}
 	return fmt.Sprintf("%s passed %s in %v, with faults (%s)%s; %s, expected %s in %v", s.Name, plural(r.Runs, "run"), took.Round(time.Second),
 		cmp.Or(strings.Join(faults, ", "), "none"), where, plural(r.Records, "record"), strings.ReplaceAll(s.Expect, "-", " "), s.outputs)

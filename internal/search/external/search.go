@@ -36,6 +36,7 @@ type search struct {
 	pool     pool // without its function
 	report   Report
 	covered  map[explore.Fault]bool // for each planned kind and point, without an occurrence: whether it was injected
+	hit      []string               // the kinds of request in the report at which a fault took place, before the request or its response
 }
 
 // Progress says what a search is doing.
@@ -72,12 +73,8 @@ func (s *search) prepare() (err error) {
 	if s.kinds, err = s.Options.kinds(); err != nil {
 		return err
 	}
-	if s.Replay != "" {
-		schedule, err := explore.Parse(strings.ReplaceAll(s.Replay, ";", "\n"), explore.Kinds)
-		if err != nil {
-			return fmt.Errorf("--replay: %w", err)
-		}
-		s.replay = &schedule
+	if s.replay, err = s.replaySchedule(); err != nil {
+		return err
 	}
 	if s.layout, err = newLayout(&s.Options, s.outputs.files); err != nil {
 		return err

@@ -1,0 +1,78 @@
+package external
+
+import (
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/search/explore"
+)
+
+func parseSchedule(text string) (explore.Schedule, error) {
+	return explore.Parse(strings.ReplaceAll(text, ";", "\n"), explore.Kinds)
+}
+
+// clusterPart matches the actors and targets of a schedule that are no programs.
+var clusterPart = regexp.MustCompile(`^(cluster|peer|coordinator|(broker|coordinator)-\d+)$`)
+
+// replaySchedule returns the schedule of --replay, or nil without that flag.
+func (o Options) replaySchedule() (*explore.Schedule, error) {
+	for i, arg := range o.Command {
+		text, isReplay := strings.CutPrefix(arg, "--replay=")
+		if arg == "--replay" && i+1 < len(o.Command) {
+			text, isReplay = o.Command[i+1], true
+		}
+		// The program may have a flag --replay of its own, whose value is no schedule.
+		if _, err := parseSchedule(text); isReplay && err == nil && strings.TrimSpace(text) != "" {
+			return nil, errors.New(`--replay is among the program's arguments, where the search would ignore it; put it before "--"`)
+		}
+	}
+	if o.Replay == "" {
+		return nil, nil
+	}
+	schedule, err := parseSchedule(o.Replay)
+	if err != nil {
+		return nil, fmt.Errorf("--replay: %w", err)
+	}
+	names := o.instanceNames()
+	for _, f := range schedule.Faults {
+		for _, name := range []string{f.Point.Actor, f.Target} {
+			if name != "" && !clusterPart.MatchString(name) && !slices.Contains(names, name) {
+				return nil, fmt.Errorf("--replay names the program %.80q, but this search runs %s; "+
+					"give the --name and --instances of the search that printed the schedule, or change the name in it", name, strings.Join(names, ", "))
+			}
+		}
+	}
+	return &schedule, nil
+}
+
+// missedFaults returns a line for each fault of a run that did not take place, with the reason. Outcome.Missed gives
+// the reasons in the terms of a Go test, which the user of a command does not know.
+func missedFaults(o explore.Outcome) (lines []string) {
+	for i, f := range o.Schedule.Faults {
+		reason := strings.Replace(o.Faults[i].Reason, "the story", "the search", 1)
+		switch count := o.Survey.Counts[f.Point]; {
+		case o.Faults[i].Injected:
+			continue
+		case reason != "":
+		case f.N == 0:
+			reason = "the run had fed its last records before that time"
+		case count > 0:
+			reason = fmt.Sprintf("%q had only reached #%d when the run fed its last records; use a lower number", f.Point, count)
+		default:
+			var objects []string
+			for p := range o.Survey.Counts {
+				if p.Actor == f.Point.Actor && p.Verb == f.Point.Verb {
+					objects = append(objects, p.Object)
+				}
+			}
+			slices.Sort(objects)
+			reason = fmt.Sprintf("%q had not occurred when the run fed its last records%s", f.Point, nearest.Hint(f.Point.Object, objects))
+		}
+		lines = append(lines, fmt.Sprintf("%q: %s", f, reason))
+	}
+	return lines
+}
