@@ -211,7 +211,18 @@ func hasLeader(p PartitionState) (bool, string) {
 
 func highWatermarkReached(p PartitionState, offset int64) (bool, string) {
 	return p.HighWatermark >= offset,
-		fmt.Sprintf("the high watermark of %s-%d to reach %d: it is %d", p.Topic, p.Partition, offset, p.HighWatermark)
+		fmt.Sprintf("the high watermark of %s-%d to reach %d: %s", p.Topic, p.Partition, offset, describeLeaderOffset(p, p.HighWatermark))
+}
+
+// describeLeaderOffset says what an offset of the partition's leader is, or why there is none.
+func describeLeaderOffset(p PartitionState, offset int64) string {
+	switch {
+	case offset >= 0:
+		return fmt.Sprintf("it is %d", offset)
+	case p.Leader < 0:
+		return "the partition has no leader"
+	}
+	return fmt.Sprintf("the partition has no running leader, although broker %d is elected", p.Leader)
 }
 
 // TransactionEnded holds when a producer has initialized the transactional id, and every transaction begun with it
@@ -241,7 +252,7 @@ func TransactionsServed() Cond {
 func LastStable(topic string, partition int32, offset int64) Cond {
 	return func(s Snapshot) (bool, string) {
 		return onPartition(topic, partition, func(p PartitionState) (bool, string) {
-			why := fmt.Sprintf("the last stable offset of %s-%d to reach %d: it is %d", topic, partition, offset, p.LastStable)
+			why := fmt.Sprintf("the last stable offset of %s-%d to reach %d: %s", topic, partition, offset, describeLeaderOffset(p, p.LastStable))
 			if leader, _ := p.Replica(p.Leader); len(leader.Open) > 0 {
 				why += ", held by " + s.describeOpen(leader.Open[0])
 			}
