@@ -78,6 +78,24 @@ def test_a_wrong_flag_is_reported() -> None:
         Cluster("-t", "orders")
 
 
+@pytest.mark.brokersim("-t orders:1:3")
+def test_the_marker_explains_words_in_one_argument(request: pytest.FixtureRequest) -> None:
+    with pytest.raises(Error, match='Pass each word as its own argument: "-t", "orders:1:3"'):
+        request.getfixturevalue("kafka_cluster")
+
+
+def test_start_undoes_a_kill_and_heal_does_not() -> None:
+    with Cluster("--brokers=2", "--coordinators=1", "-t", "orders:1:1") as cluster:
+        result = cluster.do("kill leader orders-0")
+        assert "fault" not in result
+        cluster.heal()
+        cluster.wait("no-leader orders-0")
+        with pytest.raises(WaitTimeout, match=r"to reach 2: the partition has no leader$"):
+            cluster.wait("committed orders-0 2", timeout=0.01)
+        cluster.do(f"start {result['nodes'][0]}")
+        cluster.wait("full-isr")
+
+
 def test_errors_say_what_went_wrong() -> None:
     with Cluster(*SMALL, "-t", "orders:1:1") as cluster:
         with pytest.raises(Error, match='"7" is none of broker-1'):

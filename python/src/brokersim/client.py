@@ -36,6 +36,7 @@ class Client:
         """Executes a shell command such as "kill leader orders-0", and returns when it has taken effect.
 
         The result's "nodes" are the nodes that the command hit, and its "fault" is the id of a fault that heal can end.
+        A kill has no "fault": undo it with do(f"start {result['nodes'][0]}").
         After timeout seconds, do raises WaitTimeout; None means no limit.
         """
         __tracebackhide__ = True
@@ -44,7 +45,10 @@ class Client:
         return cast(Result, self._call("/v1/commands", {"command": command}, timeout))
 
     def heal(self, fault: int | None = None) -> None:
-        """Ends the fault with that id. Without an id, it ends all faults and resumes paused nodes."""
+        """Ends the fault with that id. Without an id, it ends all faults and resumes paused nodes.
+
+        It does not start a killed node.
+        """
         __tracebackhide__ = True
         self.do("heal" if fault is None else f"heal {fault}")
 
@@ -102,5 +106,5 @@ class Client:
             connection.close()
         if response.status != 200:
             kind = WaitTimeout if response.status == 504 else Error
-            raise kind(result.get("error", f"status {response.status}"))
+            raise kind(result.get("error", f"status {response.status}").removesuffix(": context deadline exceeded"))
         return result

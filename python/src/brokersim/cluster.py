@@ -46,6 +46,15 @@ def _with_free_ports(flags: list[str]) -> list[str]:
     ]
 
 
+def _hint_for_joined_words(flags: list[str]) -> str:
+    """Returns advice if one argument holds a flag and further words, and otherwise an empty string."""
+    for flag in flags:
+        if re.match(r"--?[\w-]+(\s|=\S*\s+-)", flag):
+            words = ", ".join(json.dumps(word) for word in flag.split())
+            return f"\nPass each word as its own argument: {words}"
+    return ""
+
+
 def _token_in_file(flags: list[str]) -> str | None:
     """Returns the token of --control-token-file, whose file the cluster has accepted, or None without that flag."""
     name = os.environ.get("BROKERSIM_UP_CONTROL_TOKEN_FILE", "").strip()
@@ -86,7 +95,7 @@ class Cluster(Client):
         for reader in self._readers:
             reader.start()
         try:
-            info = self._await_ready(start_timeout)
+            info = self._await_ready(start_timeout, words)
             super().__init__(info["control"], _token_in_file(words) or token)
         except BaseException:
             self._process.kill()
@@ -107,14 +116,15 @@ class Cluster(Client):
             for line in errors:
                 self._errors.append(line)
 
-    def _await_ready(self, timeout: float) -> Info:
+    def _await_ready(self, timeout: float, flags: list[str]) -> Info:
         try:
             line = self._first_line.get(timeout=timeout)
         except queue.Empty:
             raise Error(f"the cluster was not ready after {timeout} s; start_timeout waits longer") from None
         if not line.startswith(b"{"):
             self._finish()
-            raise Error(f"the cluster did not start: {self._error_text() or line.decode(errors='replace')}")
+            reason = self._error_text() or line.decode(errors="replace")
+            raise Error(f"the cluster did not start: {reason}{_hint_for_joined_words(flags)}")
         return cast(Info, json.loads(line))
 
     def _error_text(self) -> str:
