@@ -160,6 +160,14 @@ func TestSearch_DoesNotAccuseAProgramThatRemembersAnEarlierRun(t *testing.T) {
 	require.Contains(t, s.report(t, "error").Summary, "Reset that state with --setup")
 }
 
+// Only the second start of the program fails, and it does so before the fault of its run.
+func TestSearch_TellsAnIntermittentFailureFromKeptState(t *testing.T) {
+	t.Parallel()
+	const script = `if ! mkdir "$1/first" && mkdir "$1/second"; then exit 0; fi; exec "$0" 'program'`
+	s := newSearch(t, "--parallel", "1", "--runs", "1", "--", "sh", "-c", script, self, t.TempDir())
+	require.Contains(t, s.report(t, "error").Summary, "the program fails intermittently without faults")
+}
+
 func TestSearch_WarnsOfAnUncheckedTopic(t *testing.T) {
 	t.Parallel()
 	s := newSearch(t, "--runs", "1", "--topic", "invoices", "program", "-topic", "invoices", "-log")
