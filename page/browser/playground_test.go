@@ -133,7 +133,7 @@ func runExampleInViewer(t *testing.T, dir string) {
 	require.Equal(t, "1000 acknowledged 1000 read 0 lost 0 duplicated", p.text("#score"))
 	require.False(t, evaluate[bool](p, "!!document.getElementById('download')"))
 	p.do(chromedp.Reload())
-	p.waitFor("#chapters", "Normal write")
+	p.waitFor("#chapters", "Failover Recovery") // the new run opens at its start if it is too short for the line in the address
 	p.requireRequestsBelow(site)
 }
 
