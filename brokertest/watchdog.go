@@ -138,8 +138,10 @@ func (w *watchdog) explain(problem string) string {
 	w.mu.Lock()
 	run := w.run
 	w.mu.Unlock()
-	if run != nil && run.BusyLoop() != "" {
-		return problem + ". Likely cause: " + run.BusyLoop()
+	if run != nil {
+		if loop := run.BusyLoop(); loop != "" {
+			return problem + ". Likely cause: " + loop
+		}
 	}
 	return w.hang(watchdogInterval / 4).explain(problem)
 }

@@ -134,6 +134,8 @@ func runExampleInViewer(t *testing.T, dir string) {
 	require.False(t, evaluate[bool](p, "!!document.getElementById('download')"))
 	p.do(chromedp.Reload())
 	p.waitFor("#chapters", "Failover Recovery") // the new run opens at its start if it is too short for the line in the address
+	p.press(kb.Home)
+	p.waitFor("#chapters", "Normal write")
 	p.requireRequestsBelow(site)
 }
 

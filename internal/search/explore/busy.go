@@ -5,19 +5,19 @@ import (
 	"time"
 )
 
-// minBusyCount is from how many requests at one instant on a program counts as busy.
+// minBusyCount is how many requests at one instant of virtual time indicate a loop that never waits.
 const minBusyCount = 1000
 
-// A busyPoint counts the requests that programs have sent since virtual time last moved.
-type busyPoint struct {
+// A requestCounter counts the requests that programs have sent since virtual time last moved.
+type requestCounter struct {
 	at     time.Time
 	count  int
 	newest Point
 }
 
-func (b *busyPoint) add(p Point) {
+func (b *requestCounter) add(p Point) {
 	if now := time.Now(); !now.Equal(b.at) {
-		*b = busyPoint{at: now}
+		*b = requestCounter{at: now}
 	}
 	if p.Verb == sends || p.Verb == calls {
 		b.count, b.newest = b.count+1, p

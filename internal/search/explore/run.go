@@ -87,7 +87,7 @@ type Run struct {
 	programs   map[string]*program
 	story      *Process  // the host of the story's own connections, or nil
 	lastWork   time.Time // when a program last reached a point at which it works
-	busy       busyPoint
+	busy       requestCounter
 	claimed    map[string]bool
 	losses     map[int32]brokerLoss
 	inForce    int       // faults that are being carried out
