@@ -39,6 +39,7 @@ func TestReportGroup_KeepsTheUsersCallbacks(t *testing.T) {
 		franz.Write(t, cl, "orders", "a")
 		franz.Read(t, cl, 1)
 		c.Must(c.CaughtUp("billing"))
+		c.Eventually("the client gets the commit's response", func() bool { return committed.Load() > 0 })
 		cl.Close()
 		require.Positive(t, min(assigned.Load(), revoked.Load(), committed.Load()))
 	})
