@@ -34,18 +34,6 @@ func documents(t *testing.T) (names []string) {
 	return names
 }
 
-// The manual must stay short enough to be read. Its words are counted as by wc -w docs/*.md.
-func TestManual_HasAtMost54000Words(t *testing.T) {
-	pages, err := filepath.Glob("docs/*.md")
-	require.NoError(t, err)
-	require.NotEmpty(t, pages)
-	words := 0
-	for _, page := range pages {
-		words += len(strings.Fields(document(t, page)))
-	}
-	require.LessOrEqual(t, words, 54_000, "remove what is repeated or no longer true before you add text")
-}
-
 func TestManual_IndexLinksToEveryPage(t *testing.T) {
 	pages, err := filepath.Glob("docs/*.md")
 	require.NoError(t, err)

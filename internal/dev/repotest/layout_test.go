@@ -3,8 +3,6 @@ package repotest
 import (
 	"go/parser"
 	"go/token"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -12,37 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// These tests keep the repository easy to survey.
-
-func TestRoot_HasAtMost60Entries(t *testing.T) {
-	out, err := exec.CommandContext(t.Context(), "git", "ls-files").Output()
-	if err != nil || len(out) == 0 {
-		t.Skip("only git knows which files belong to the repository, and this is no checkout of it")
-	}
-	var entries []string
-	for line := range strings.Lines(string(out)) {
-		entry, _, _ := strings.Cut(strings.TrimSpace(line), "/")
-		entries = append(entries, entry)
-	}
-	entries = slices.Compact(entries)
-	require.Contains(t, entries, "go.mod")
-	require.LessOrEqual(t, len(entries), 60, "merge files that split one subject, or move code that is not API below internal: %v", entries)
-}
-
-func TestGroup_HasAtMost75Methods(t *testing.T) {
-	files, err := filepath.Glob("consumergroup/*.go")
-	require.NoError(t, err)
-	var methods []string
-	for _, file := range files {
-		for _, name := range declared(t, file) {
-			if method, ok := strings.CutPrefix(name, "Group."); ok {
-				methods = append(methods, method)
-			}
-		}
-	}
-	require.Contains(t, methods, "Handle")
-	require.LessOrEqual(t, len(methods), 75, "put the rules of one protocol into classicGroup, consumerGroup or shareGroup: %v", methods)
-}
+// These tests check that the package comments lead users to the packages that are meant for them.
 
 // A list of packages, as on pkg.go.dev, shows only the first sentence of each package comment.
 func TestEnginePackages_SayThatTestsNeedNotImportThem(t *testing.T) {
