@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -319,7 +320,7 @@ func onSharePartition(group, topic string, partition int32, check func(SharePart
 func GroupStable(group string, members int) Cond {
 	return onGroup(group, func(s Snapshot, g GroupState) (bool, string) {
 		if g.State != "Stable" || len(g.Members) != members {
-			return false, fmt.Sprintf("group %s to be Stable with %s: it is %s with %d", group, plural(members, "member"), g.State, len(g.Members))
+			return false, fmt.Sprintf("group %s to be Stable with %s: it is %s with %d", group, wording.Plural(members, "member"), g.State, len(g.Members))
 		}
 		if topic := s.unmatched[group]; topic != "" {
 			return false, fmt.Sprintf("group %s to match a member's pattern with %s: Strict delays that, and ACLs may forbid it", group, topic)
@@ -345,7 +346,7 @@ func GroupKind(group, kind string) Cond {
 // GroupEmpty holds when the group exists and has no members.
 func GroupEmpty(group string) Cond {
 	return onGroup(group, func(_ Snapshot, g GroupState) (bool, string) {
-		return g.State == "Empty", fmt.Sprintf("group %s to be Empty: it is %s with %s", group, g.State, plural(len(g.Members), "member"))
+		return g.State == "Empty", fmt.Sprintf("group %s to be Empty: it is %s with %s", group, g.State, wording.Plural(len(g.Members), "member"))
 	})
 }
 
@@ -353,7 +354,7 @@ func GroupEmpty(group string) Cond {
 func GroupGone(group string) Cond {
 	return func(s Snapshot) (bool, string) {
 		if g, ok := s.Group(group); ok {
-			return false, fmt.Sprintf("group %s to be gone: it is %s with %s", group, g.State, plural(len(g.Offsets), "offset"))
+			return false, fmt.Sprintf("group %s to be gone: it is %s with %s", group, g.State, wording.Plural(len(g.Offsets), "offset"))
 		}
 		return s.groupIsLoaded(group), fmt.Sprintf("the group coordinator of %s to load its offsets", group)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/consumergroup"
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -168,14 +169,6 @@ func (m GroupMember) role(g GroupState) string {
 	return strings.Join(roles, ", ")
 }
 
-// plural formats a count with a regular noun, as in "1 member" or "2 members".
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
-
 // ownedText formats the owned partitions, as in "orders[0 1] bills[2]".
 func ownedText(owns map[string][]int32) string {
 	var texts []string
@@ -223,7 +216,7 @@ func summarizeInternalTopics(w io.Writer, all []PartitionState) (rest []Partitio
 		rest = append(rest, p)
 	}
 	for _, topic := range slices.Sorted(maps.Keys(topics)) {
-		fmt.Fprintf(w, "%s: %d of %s with a leader and a full ISR\n", topic, healthy[topic], plural(topics[topic], "partition"))
+		fmt.Fprintf(w, "%s: %d of %s with a leader and a full ISR\n", topic, healthy[topic], wording.Plural(topics[topic], "partition"))
 	}
 	return rest
 }
@@ -261,7 +254,7 @@ type summary []string
 func filterUnhealthy[T any](to *summary, kind string, all []T, healthy func(T) bool) []T {
 	unhealthy := slices.DeleteFunc(slices.Clone(all), healthy)
 	if len(all) > 0 {
-		*to = append(*to, fmt.Sprintf("%d of %s", len(all)-len(unhealthy), plural(len(all), kind)))
+		*to = append(*to, fmt.Sprintf("%d of %s", len(all)-len(unhealthy), wording.Plural(len(all), kind)))
 	}
 	return unhealthy
 }
@@ -328,6 +321,6 @@ func dumpSomePartitions(w io.Writer, unhealthy []PartitionState) {
 	}
 	dumpPartitions(w, some)
 	for _, topic := range slices.Sorted(maps.Keys(left)) {
-		fmt.Fprintf(w, "%s: %s not shown\n", topic, plural(left[topic], "unhealthy partition"))
+		fmt.Fprintf(w, "%s: %s not shown\n", topic, wording.Plural(left[topic], "unhealthy partition"))
 	}
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim/broker"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/internal/sim/network"
 	"github.com/brokersim/brokersim/internal/sim/vfs"
@@ -267,7 +268,7 @@ func flipBit(disk vfs.FS, name string, at int64) error {
 // Requests from other nodes are not affected; for those, use Net().Intercept.
 func (b *Broker) FailNext(apiKey int16, err *kerr.Error, n int) *Fault {
 	if b = b.mustExist(); err == nil || n < 1 {
-		return b.c.faults.notInjected(fmt.Errorf("FailNext(%s, err, %d): pass an error and a count of at least 1", keyName(apiKey), n))
+		return b.c.faults.notInjected(fmt.Errorf("FailNext(%s, err, %d): pass an error and a count of at least 1", wording.APIName(apiKey), n))
 	}
 	next := &countdown{left: n}
 	act := network.Answer(errorDelay, func(m network.Message) (response []byte) {
@@ -277,7 +278,7 @@ func (b *Broker) FailNext(apiKey int16, err *kerr.Error, n int) *Fault {
 		})
 		return response
 	})
-	what := fmt.Sprintf("the next %s to %v will fail with %s", plural(n, keyName(apiKey)+" request"), b.process, err.Message)
+	what := fmt.Sprintf("the next %s to %v will fail with %s", wording.Plural(n, wording.APIName(apiKey)+" request"), b.process, err.Message)
 	heal := b.c.network.Intercept([]string{string(Clients)}, []string{b.process.Name}, apiKey, act)
 	return b.c.faults.inject("", what, faultShape{kind: "fail-next"}, func() {
 		heal()

@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/internal/sim/network"
 )
@@ -95,14 +95,14 @@ func (n *Network) Bandwidth(a, b []End, bytesPerSec int) *Fault {
 // end in from to an end in to, and to the responses to them.
 func (n *Network) Intercept(from, to []End, apiKey int16, do Action) *Fault {
 	if do == nil {
-		return n.c.faults.notInjected(fmt.Errorf("Intercept(%s): no action", keyName(apiKey)))
+		return n.c.faults.notInjected(fmt.Errorf("Intercept(%s): no action", wording.APIName(apiKey)))
 	}
 	healed := make(chan struct{})
 	act, what, err := do.action(n.c, healed)
 	if err != nil {
-		return n.c.faults.notInjected(fmt.Errorf("Intercept(%s): %w", keyName(apiKey), err))
+		return n.c.faults.notInjected(fmt.Errorf("Intercept(%s): %w", wording.APIName(apiKey), err))
 	}
-	what = fmt.Sprintf("%s from %s to %s: %s", keyName(apiKey), endsText(from), endsText(to), what)
+	what = fmt.Sprintf("%s from %s to %s: %s", wording.APIName(apiKey), endsText(from), endsText(to), what)
 	return n.injectBetween("intercept", what, from, to, func(a, b []string) func() {
 		var matched atomic.Bool
 		stop := n.c.network.Intercept(a, b, apiKey, func(m network.Message) network.Verdict {
@@ -175,14 +175,6 @@ func endsText(es []End) string {
 		words[i] = strings.Replace(name, "-", " ", 1)
 	}
 	return strings.Join(words, ", ")
-}
-
-// keyName returns the name of a Kafka API, as in "Produce".
-func keyName(apiKey int16) string {
-	if name := kmsg.NameForKey(apiKey); name != "Unknown" {
-		return name
-	}
-	return fmt.Sprintf("API key %d", apiKey)
 }
 
 // An Action is what Intercept does to a request or its response: Delay,

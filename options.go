@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/metadata"
 )
@@ -232,7 +233,7 @@ func (c *config) checkNodes() (errs []error) {
 		errs = append(errs, fmt.Errorf("Coordinators(%d): a quorum has 1, 3 or 5 nodes; an even number survives no more crashes than the odd one below it", c.coordinators))
 	}
 	if len(c.racks) > max(c.brokers, c.membership.InitialBrokers) {
-		errs = append(errs, fmt.Errorf("Racks: %s for %s; name at most one for each broker", plural(len(c.racks), "rack"), plural(c.brokers, "broker")))
+		errs = append(errs, fmt.Errorf("Racks: %s for %s; name at most one for each broker", wording.Plural(len(c.racks), "rack"), wording.Plural(c.brokers, "broker")))
 	}
 	if !(c.timescale > 0 && c.timescale <= 1e6) {
 		errs = append(errs, fmt.Errorf("Timescale(%v): the factor must be above 0 and at most a million", c.timescale))
@@ -342,46 +343,6 @@ func (c *config) ignoredConfigs() []Event {
 		maps.DeleteFunc(given, func(config, _ string) bool { return l.Reads(config, name) })
 	}
 	return event.IgnoredConfigs(metadata.AllBrokers, given)
-}
-
-// Warnings returns a sentence for each difference between the options and the cluster that New has resumed from a
-// [DataDir], such as a [User] of an earlier start who can still log in, and for each value of a [BrokerConfig] that is
-// ignored because Kafka would not start with it or, with [Strict], because it is unknown. The [Logger] gets them too.
-func (c *Cluster) Warnings() []string {
-	if all := c.warnings.Load(); all != nil {
-		return slices.Clone(*all)
-	}
-	return nil
-}
-
-// warn adds one of the Warnings. Only New calls it.
-func (c *Cluster) warn(format string, args ...any) {
-	text := fmt.Sprintf(format, args...)
-	c.warnings.Store(new(append(c.Warnings(), text)))
-	c.cfg.logger.Warn(text)
-}
-
-// warnOfIgnoredValues warns of the broker configs with which Kafka would not start. Earlier releases started with them,
-// so they are no errors. It also warns of the unknown configs that Strict skips.
-func (c *Cluster) warnOfIgnoredValues() {
-	if c.configs.MaxConnectionsPerIP == 0 && len(c.configs.MaxConnectionsByIP) == 0 {
-		c.warn("max.connections.per.ip=0 is ignored, because max.connections.per.ip.overrides names no IP address")
-	}
-	const protocols = "group.coordinator.rebalance.protocols"
-	given, _ := parseKeyValues(c.cfg.brokerSettings) // resolve has checked them
-	if list, ok := given[protocols]; ok && !strings.Contains(list, "classic") {
-		c.warn("%s=%q lacks classic, without which Kafka does not start; that protocol stays on", protocols, list)
-	}
-	for _, name := range slices.Sorted(maps.Keys(given)) {
-		if c.cfg.skipsUnknown(name) {
-			c.warn("a broker config is ignored, as in Kafka: %v", metadata.ValidateBrokerConfig(name, ""))
-		}
-	}
-	if c.security != nil {
-		for _, text := range c.security.config.Warnings {
-			c.warn("%s", text)
-		}
-	}
 }
 
 // secretValue matches the end of a config's name and its value, if that may be a secret.

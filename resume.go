@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/rocketmq"
 	"github.com/brokersim/brokersim/internal/sim/machine"
 	"github.com/brokersim/brokersim/metadata"
@@ -52,7 +53,7 @@ func (c *Cluster) growNodes() error {
 		c.warn("Brokers(%d): the stored cluster keeps the brokers %v; a start neither removes a broker nor replaces a decommissioned one", c.cfg.brokers, ids)
 	}
 	if asked := c.cfg.askedCoordinators; asked != 0 && asked != len(c.nodes) {
-		c.warn("Coordinators(%d): the stored cluster keeps its %s; their number cannot change", asked, plural(len(c.nodes), "coordinator node"))
+		c.warn("Coordinators(%d): the stored cluster keeps its %s; their number cannot change", asked, wording.Plural(len(c.nodes), "coordinator node"))
 	}
 	return nil
 }
@@ -125,7 +126,7 @@ func (c *Cluster) requireSameTopic(t topic, stored []PartitionState) error {
 			remedy += ", use Grow to add the rest"
 		}
 		return fmt.Errorf("Topic(%q, %d, %d): the cluster in %s has it with %s and %s: %s, or name another directory",
-			t.name, t.partitions, t.rf, *c.cfg.dataDir, plural(len(stored), "partition"), plural(rf, "replica"), remedy)
+			t.name, t.partitions, t.rf, *c.cfg.dataDir, wording.Plural(len(stored), "partition"), wording.Plural(rf, "replica"), remedy)
 	}
 	changed := c.changedConfigs(t)
 	if len(changed) == 0 {
@@ -177,7 +178,7 @@ func (c *Cluster) growTopic(ctx context.Context, t topic, stored []PartitionStat
 		}
 	}
 	if rf = max(rf, len(stored[0].target())); len(stored) > t.partitions || rf != t.rf {
-		c.warn("%s: the stored topic has %s and %s; a start removes neither", option, plural(max(len(stored), t.partitions), "partition"), plural(rf, "replica"))
+		c.warn("%s: the stored topic has %s and %s; a start removes neither", option, wording.Plural(max(len(stored), t.partitions), "partition"), wording.Plural(rf, "replica"))
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/search/crashnote"
 	"github.com/brokersim/brokersim/internal/search/exact"
 	"github.com/brokersim/brokersim/internal/search/explore"
@@ -59,14 +60,14 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 	search.Progress = func(sofar explore.Totals) {
 		if time.Since(reported) >= progressInterval {
 			reported = time.Now()
-			notify(t, fmt.Sprintf("%d of %s have passed, with %s", sofar.Runs, plural(search.Runs, "run"), plural(sofar.Faults(), "fault")))
+			notify(t, fmt.Sprintf("%d of %s have passed, with %s", sofar.Runs, wording.Plural(search.Runs, "run"), wording.Plural(sofar.Faults(), "fault")))
 		}
 	}
 	search.Shrinking = func(sofar explore.Result) {
 		if time.Since(reported) >= progressInterval/2 {
 			reported = time.Now()
 			notify(t, fmt.Sprintf("run %d has failed with %s; after %s, %d remain", sofar.Number,
-				plural(len(sofar.Found.Injected()), "fault"), plural(sofar.ShrinkRuns, "more run"), len(sofar.Shrunk.Injected())))
+				wording.Plural(len(sofar.Found.Injected()), "fault"), wording.Plural(sofar.ShrinkRuns, "more run"), len(sofar.Shrunk.Injected())))
 		}
 	}
 	switch result := search.Run(); {
@@ -105,11 +106,11 @@ func notify(t *testing.T, line string) {
 func reportPass(t *testing.T, result explore.Result, wanted int, took time.Duration) {
 	t.Helper()
 	t.Logf("%s passed in %v, with %s: %d in programs, %d in brokers, %d in the coordinator",
-		plural(result.Runs, "run"), took.Round(100*time.Millisecond), plural(result.Faults(), "fault"),
+		wording.Plural(result.Runs, "run"), took.Round(100*time.Millisecond), wording.Plural(result.Faults(), "fault"),
 		result.Injected[explore.Programs], result.Injected[explore.Brokers], result.Injected[explore.Coordinators])
 	if result.Runs < wanted {
 		notify(t, fmt.Sprintf("warning: the search stopped after %d of %s, because the test's deadline is near; raise -timeout for more",
-			result.Runs, plural(wanted, "run")))
+			result.Runs, wording.Plural(wanted, "run")))
 	}
 	for _, warning := range result.Warnings() {
 		notify(t, "warning: "+warning)
@@ -225,14 +226,7 @@ func Replay(t *testing.T, story func(*Run), schedule string) {
 	}
 	if missed := closest.Missed(); len(missed) > 0 {
 		t.Fatalf("the schedule does not fit the story. In %d runs, even the best one lacked %s:\n\t%s",
-			replaySeeds, plural(len(missed), "fault"), strings.Join(missed, "\n\t"))
+			replaySeeds, wording.Plural(len(missed), "fault"), strings.Join(missed, "\n\t"))
 	}
 	t.Logf("%d runs passed%s", replaySeeds, logOf(closest))
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }

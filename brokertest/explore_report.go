@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/search/exact"
 	"github.com/brokersim/brokersim/internal/search/explore"
 )
@@ -24,14 +25,14 @@ func (p *player) failSearch(result explore.Result) {
 	if len(o.Schedule.Faults) == 0 || o.Failures[0].Usage {
 		p.failWithoutFaults(o, result.Timeout())
 	}
-	summary := fmt.Sprintf("Run %d failed with %s; ", result.Number, plural(len(result.Found.Injected()), "fault"))
+	summary := fmt.Sprintf("Run %d failed with %s; ", result.Number, wording.Plural(len(result.Found.Injected()), "fault"))
 	switch {
 	case o.Fatal:
 		summary += "this process cannot repeat it to find those that matter"
 	case p.expired(true):
 		summary += fmt.Sprintf("the test's deadline has stopped their reduction at %d", len(o.Injected()))
 	default:
-		summary += fmt.Sprintf("%s reduced them to %d", plural(result.ShrinkRuns, "more run"), len(o.Injected()))
+		summary += fmt.Sprintf("%s reduced them to %d", wording.Plural(result.ShrinkRuns, "more run"), len(o.Injected()))
 	}
 	printed := o.Schedule
 	if !exact.Enabled() { // with the overlay, even a fault that is skipped changes the order of the goroutines
@@ -114,7 +115,7 @@ func omitted(n int, noun string) string {
 	if n == 0 {
 		return ""
 	}
-	return " (without " + plural(n, noun) + ")"
+	return " (without " + wording.Plural(n, noun) + ")"
 }
 
 // savePrograms writes all that is known of the programs to a file in dir. It returns a line that names the file, or "" if the

@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/observe/payload"
 )
 
@@ -157,7 +158,7 @@ func acknowledgementQuestion(before state, name string) *question {
 	}
 	q := &question{Text: fmt.Sprintf("With acks=all, how many replicas of %s must have the record before the ack?", name), Right: len(inSync) - 1}
 	for n := range int64(len(on)) {
-		q.Answers = append(q.Answers, plural(n+1, "replica"))
+		q.Answers = append(q.Answers, wording.Plural(n+1, "replica"))
 	}
 	return q
 }

@@ -2,9 +2,7 @@ package page
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"embed"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io/fs"
@@ -13,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/base/csp"
 	"github.com/brokersim/brokersim/internal/faults"
 )
 
@@ -156,13 +155,13 @@ func assemble(files fs.FS, data []byte) ([]byte, error) {
 			return nil, err
 		}
 		fmt.Fprintf(&code, "<script>%s</script>\n", script)
-		hashes = append(hashes, cspHash(script))
+		hashes = append(hashes, csp.Hash(script))
 	}
 	head, body, _ := strings.Cut(string(skeleton), "<title>")
 	b := new(bytes.Buffer)
 	fmt.Fprintf(b, `%s<meta http-equiv="Content-Security-Policy" content="default-src 'none'; connect-src 'self'; worker-src 'self'; style-src %s; script-src %s; require-trusted-types-for 'script'">`+
 		"\n<style>%s</style>\n<title>%s<script type=\"application/json\" id=\"recording\">%s</script>\n%s",
-		head, cspHash(style), strings.Join(hashes, " "), style, body, data, code.String())
+		head, csp.Hash(style), strings.Join(hashes, " "), style, body, data, code.String())
 	return b.Bytes(), nil
 }
 
@@ -171,10 +170,4 @@ func assemble(files fs.FS, data []byte) ([]byte, error) {
 func asset(files fs.FS, name string) ([]byte, error) {
 	text, err := fs.ReadFile(files, "assets/"+name)
 	return []byte(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))), err
-}
-
-// cspHash returns the hash by which a Content-Security-Policy allows an inline script or style sheet.
-func cspHash(text []byte) string {
-	hash := sha256.Sum256(text)
-	return "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/wire"
 )
@@ -44,7 +45,7 @@ func (r *run) tellAppend(p *part, b *batch, m message, duplicate bool, ms float6
 		return
 	}
 	g.wanted, g.followed, g.shown, g.committed = nil, b, [messageKinds]bool{}, false
-	records, offsets := plural(m.Count, "record"), offsetsText(m.First, m.Count)
+	records, offsets := wording.Plural(m.Count, "record"), offsetsText(m.First, m.Count)
 	step := fmt.Sprintf("%s sends %s to broker %d", m.Client, records, m.Broker)
 	why := fmt.Sprintf("Broker %d appends %s of %s. ", m.Broker, offsets, p.name) + map[int16]string{
 		0:  "With acks=0, the producer expects no response.",
@@ -188,14 +189,14 @@ func (r *run) tellRemoval(p *part, before, now *replicaLog, lost loss, ms float6
 		r.guide.removal = removal{p.recordAt(before, now.End), lost}
 		return
 	}
-	r.tellLoss(lost, fmt.Sprintf("Broker %d restarts without %s", now.broker, plural(lost.count, "acknowledged record")), 0, ms)
+	r.tellLoss(lost, fmt.Sprintf("Broker %d restarts without %s", now.broker, wording.Plural(lost.count, "acknowledged record")), 0, ms)
 }
 
 func (r *run) tellLoss(lost loss, step string, cause int, ms float64) {
 	if lost.count > 0 {
 		r.narrate(line{
 			MS: ms, Kind: "record.lost", Part: lost.first.Part, Cause: cause, Record: lost.first, Step: step,
-			Say: fmt.Sprintf("%s: %s acknowledged and lost, from offset %d", lost.first.Part, plural(lost.count, "record"), lost.first.Offset),
+			Say: fmt.Sprintf("%s: %s acknowledged and lost, from offset %d", lost.first.Part, wording.Plural(lost.count, "record"), lost.first.Offset),
 			Why: "The producer got an ack, but no replica has these records any more.",
 		})
 	}

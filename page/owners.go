@@ -8,6 +8,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 )
@@ -93,7 +94,7 @@ func (r *run) tellStop(e brokersim.Event, ms float64) {
 	l.Step = fmt.Sprintf("%d of %d partitions stand%s still", len(stopped), len(o.last), thirdPerson(len(stopped)))
 	l.Why = fmt.Sprintf("No member consumes %s now. The other partitions are consumed during the rebalance.", listText(stopped))
 	if len(stopped) == len(o.last) {
-		l.Step = fmt.Sprintf("All %s stand still", plural(int64(len(stopped)), "partition"))
+		l.Step = fmt.Sprintf("All %s stand still", wording.Plural(int64(len(stopped)), "partition"))
 		l.Why = "In an eager rebalance, each member gives up all its partitions before it rejoins, even those that it will get back."
 	}
 	l.Say, l.Ask = l.Step, r.guide.firstTime(r.stopQuestion(id, len(stopped) == len(o.last)))
@@ -144,7 +145,7 @@ func (r *run) awaitingSecondRound(id string) (parts []string) {
 func listText(parts []string) string {
 	switch n := len(parts); {
 	case n > 3:
-		return plural(int64(n), "partition")
+		return wording.Plural(int64(n), "partition")
 	case n > 1:
 		return strings.Join(parts[:n-1], ", ") + " and " + parts[n-1]
 	}

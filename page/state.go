@@ -59,11 +59,3 @@ func key[N int | int32 | int64](n N) string { return strconv.FormatInt(int64(n),
 
 // numberOf returns the number in a node's name, "2" for "broker-2".
 func numberOf(node string) string { return node[strings.LastIndexByte(node, '-')+1:] }
-
-// plural formats a count with its noun: "1 record", "2 records".
-func plural(n int64, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return key(n) + " " + noun
-}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/observe/payload"
 	"github.com/brokersim/brokersim/internal/observe/trace"
 	"github.com/brokersim/brokersim/metadata"
@@ -92,7 +93,7 @@ func (r *run) markStep(l *line, e brokersim.Event) {
 		l.Step = fmt.Sprintf("Broker %s delivers %s again from offset %v", numberOf(e.Node), l.Part, e.Data["start"])
 	case e.Kind == event.TopicCreated && strings.HasPrefix(e.Topic, "__"):
 	case e.Kind == event.LogTruncated && g.removal.lost.count > 0 && g.allows("loss", 3):
-		l.Step = fmt.Sprintf("Broker %s truncates %s", numberOf(e.Node), plural(g.removal.lost.count, "acknowledged record"))
+		l.Step = fmt.Sprintf("Broker %s truncates %s", numberOf(e.Node), wording.Plural(g.removal.lost.count, "acknowledged record"))
 		l.Why = "A follower must match the leader's log, which does not have these records. No other copy exists, so they are lost."
 	case routine(e) && (e.Kind != event.TransactionEnded || !g.allows("commit", 1)):
 	case g.allows(l.Kind, effects[e.Kind]):
@@ -251,7 +252,7 @@ func headline(e brokersim.Event, narration string) string {
 		return brokersText(payload.Of[payload.ISRChange](e.Data).Joined, "join") + " the ISR of " + part
 	case event.LogTruncated:
 		change := payload.Of[payload.LogChange](e.Data)
-		return fmt.Sprintf("Broker %s truncates %s of %s", numberOf(e.Node), plural(change.From-change.To, "record"), part)
+		return fmt.Sprintf("Broker %s truncates %s of %s", numberOf(e.Node), wording.Plural(change.From-change.To, "record"), part)
 	case event.GroupMemberLeft:
 		return fmt.Sprintf("%v leaves group %v", member, group.ID)
 	case event.GroupMemberExpired:

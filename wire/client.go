@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/base/wording"
 )
 
 // maxResponseBytes is the size of the largest response that a client accepts.
@@ -114,7 +116,7 @@ func (c *Client) exchange(ctx context.Context, req kmsg.Request, within time.Dur
 		}
 	}
 	if err != nil {
-		return nil, incoming{}, fmt.Errorf("%s: %w", keyName(req.Key()), err)
+		return nil, incoming{}, fmt.Errorf("%s: %w", wording.APIName(req.Key()), err)
 	}
 	return conn, got, nil
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/base/wording"
 )
 
 // handleRequests handles the queued requests in order until the channel is closed.
@@ -77,7 +79,7 @@ func (c *Conn) handle(ctx context.Context, frame *[]byte) pendingReply {
 	}
 	if low, high, ok := c.server.versions(h.Key); !ok || h.Version < low || h.Version > high {
 		if h.Key != apiVersions {
-			c.log(slog.LevelWarn, "unsupported request", "api", keyName(h.Key), "version", h.Version)
+			c.log(slog.LevelWarn, "unsupported request", "api", wording.APIName(h.Key), "version", h.Version)
 			c.rejectVersion(h, *frame, low, high, ok)
 			return p
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/base/slab"
+	"github.com/brokersim/brokersim/internal/base/wording"
 )
 
 // finishLater hands a reply to the writer goroutine, or to a goroutine of its own if it is OutOfOrder.
@@ -45,7 +46,7 @@ func (c *Conn) finish(p *pendingReply) {
 	case p.None || c.life.Err() != nil:
 	case resp == nil:
 		if !p.Close {
-			c.log(slog.LevelWarn, "no response", "api", keyName(p.header.Key))
+			c.log(slog.LevelWarn, "no response", "api", wording.APIName(p.header.Key))
 			c.end()
 		}
 	case c.respondDirect(p, resp):
@@ -64,7 +65,7 @@ func (c *Conn) write(h Header, resp kmsg.Response, records [][]slab.Span) {
 	f := getResponseFrame()
 	defer putResponseFrame(f)
 	if err := f.write(h, resp, records); err != nil {
-		c.log(slog.LevelError, "response not encoded", "api", keyName(h.Key), "error", err)
+		c.log(slog.LevelError, "response not encoded", "api", wording.APIName(h.Key), "error", err)
 		c.Close()
 		return
 	}
@@ -75,7 +76,7 @@ func (c *Conn) write(h Header, resp kmsg.Response, records [][]slab.Span) {
 	}
 	if err := f.send(c.nc); err != nil {
 		if c.ctx.Err() == nil {
-			c.log(slog.LevelDebug, "response not written", "api", keyName(h.Key), "error", err)
+			c.log(slog.LevelDebug, "response not written", "api", wording.APIName(h.Key), "error", err)
 		}
 		c.Close()
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/base/wording"
 )
 
 // decodeBody reads the body of a request.
@@ -18,11 +20,11 @@ func decodeBody(h Header, body []byte) (kmsg.Request, error) {
 		return nil, fmt.Errorf("unknown API key %d", h.Key)
 	}
 	if h.Version < 0 || h.Version > req.MaxVersion() {
-		return nil, fmt.Errorf("%s has no version %d", keyName(h.Key), h.Version)
+		return nil, fmt.Errorf("%s has no version %d", wording.APIName(h.Key), h.Version)
 	}
 	req.SetVersion(h.Version)
 	if err := readFrom(req, body); err != nil {
-		return nil, fmt.Errorf("%s v%d: %w", keyName(h.Key), h.Version, err)
+		return nil, fmt.Errorf("%s v%d: %w", wording.APIName(h.Key), h.Version, err)
 	}
 	return req, nil
 }

@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/base/wording"
 )
 
 // readBytes is readFrame for tests that do not reuse the memory.
@@ -83,7 +85,7 @@ func TestHeadersAgreeWithKmsg(t *testing.T) {
 		require.Equal(t, Header{Key: req.Key(), Version: req.GetVersion(), CorrelationID: 77, ClientID: &id}, h)
 
 		h, got, err := DecodeRequest(want[4:])
-		require.NoError(t, err, "%s v%d", keyName(h.Key), h.Version)
+		require.NoError(t, err, "%s v%d", wording.APIName(h.Key), h.Version)
 		require.Equal(t, want, AppendRequest(nil, h, got))
 	})
 }
@@ -96,7 +98,7 @@ func TestResponses_RoundTrip(t *testing.T) {
 		frame := AppendResponse(nil, 9, resp)
 		got := req.ResponseKind()
 		id, err := DecodeResponse(frame[4:], got)
-		require.NoError(t, err, "%s v%d", keyName(req.Key()), req.GetVersion())
+		require.NoError(t, err, "%s v%d", wording.APIName(req.Key()), req.GetVersion())
 		require.Equal(t, int32(9), id)
 		require.Equal(t, frame, AppendResponse(nil, 9, got))
 	})

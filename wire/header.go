@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/base/wording"
 )
 
 // apiVersions is the API key of ApiVersions. Its response header never has tags, so that a client can parse it
@@ -145,7 +147,7 @@ func setFrameLength(dst []byte, start int) []byte {
 func DecodeRequest(frame []byte) (Header, kmsg.Request, error) {
 	h, body, _, err := ParseHeader(frame)
 	if err != nil {
-		return h, nil, fmt.Errorf("header of %s: %w", keyName(h.Key), err)
+		return h, nil, fmt.Errorf("header of %s: %w", wording.APIName(h.Key), err)
 	}
 	req, err := decodeBody(h, body)
 	return h, req, err
@@ -161,19 +163,11 @@ func DecodeResponse(frame []byte, resp kmsg.Response) (int32, error) {
 	if resp.IsFlexible() && resp.Key() != apiVersions {
 		var err error
 		if body, err = skipTags(body); err != nil {
-			return id, fmt.Errorf("header of %s response: %w", keyName(resp.Key()), err)
+			return id, fmt.Errorf("header of %s response: %w", wording.APIName(resp.Key()), err)
 		}
 	}
 	if err := readFrom(resp, body); err != nil {
-		return id, fmt.Errorf("%s response v%d: %w", keyName(resp.Key()), resp.GetVersion(), err)
+		return id, fmt.Errorf("%s response v%d: %w", wording.APIName(resp.Key()), resp.GetVersion(), err)
 	}
 	return id, nil
-}
-
-// keyName returns a readable name for an API key.
-func keyName(key int16) string {
-	if name := kmsg.NameForKey(key); name != "" && name != "Unknown" {
-		return name
-	}
-	return fmt.Sprintf("API key %d", key)
 }

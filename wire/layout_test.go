@@ -10,6 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/brokersim/brokersim/internal/base/wording"
 )
 
 // TestLayoutsAreRight checks that a probed layout covers exactly what kmsg encodes, for requests
@@ -18,8 +20,8 @@ func TestLayoutsAreRight(t *testing.T) {
 	whole := func(m message, what string) {
 		b := m.AppendTo(nil)
 		w := walker{b: b}
-		require.NoError(t, w.walk(layoutOf(m)), "%s %s v%d", what, keyName(m.Key()), m.GetVersion())
-		require.Empty(t, w.b, "%s %s v%d", what, keyName(m.Key()), m.GetVersion())
+		require.NoError(t, w.walk(layoutOf(m)), "%s %s v%d", what, wording.APIName(m.Key()), m.GetVersion())
+		require.Empty(t, w.b, "%s %s v%d", what, wording.APIName(m.Key()), m.GetVersion())
 	}
 	forEveryVersion(func(req kmsg.Request) {
 		whole(req, "full request")

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/brokersim/brokersim/internal/base/wording"
 )
 
 // An ExtendedHandler is a Handler that also sets the idle timeout of its connections and is notified of rejected input.
@@ -79,9 +81,9 @@ func (c *Conn) rejectVersion(h Header, frame []byte, low, high int16, ok bool) {
 	case apiOf(h.Key) == nil: // then the client id is not to be trusted, either
 		c.reportRejection(nil, "an unknown request", fmt.Sprintf("Kafka's protocol has no API key %d", h.Key))
 	case !ok:
-		c.reportRejection(h.ClientID, keyName(h.Key), "ApiVersions does not list it")
+		c.reportRejection(h.ClientID, wording.APIName(h.Key), "ApiVersions does not list it")
 	default:
-		c.reportRejection(h.ClientID, fmt.Sprintf("%s version %d", keyName(h.Key), h.Version), fmt.Sprintf("ApiVersions lists versions %d to %d", low, high))
+		c.reportRejection(h.ClientID, fmt.Sprintf("%s version %d", wording.APIName(h.Key), h.Version), fmt.Sprintf("ApiVersions lists versions %d to %d", low, high))
 	}
 }
 
@@ -100,7 +102,7 @@ func (c *Conn) rejectSASLToken(frame []byte) bool {
 
 // rejectBody reports a request that cannot be decoded.
 func (c *Conn) rejectBody(h Header, err error) {
-	c.reportRejection(h.ClientID, fmt.Sprintf("%s version %d", keyName(h.Key), h.Version), err.Error())
+	c.reportRejection(h.ClientID, fmt.Sprintf("%s version %d", wording.APIName(h.Key), h.Version), err.Error())
 }
 
 // isSASLToken reports whether a frame that is not a valid request looks like a raw SASL token. A client sends one

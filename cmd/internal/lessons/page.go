@@ -1,12 +1,12 @@
 package lessons
 
 import (
-	"crypto/sha256"
 	_ "embed"
-	"encoding/base64"
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/base/csp"
 )
 
 var (
@@ -40,11 +40,6 @@ func (c *Course) Page(withTasks bool) ([]byte, error) {
 	script := pictureScript + scoreScript + taskScript + courseScript
 	// A browser computes the hashes after it has replaced CRLF, which a checkout on Windows can contain.
 	style, script := strings.ReplaceAll(style, "\r\n", "\n"), strings.ReplaceAll(script, "\r\n", "\n")
-	policy := "default-src 'none'; img-src data:; worker-src 'self'; style-src " + cspHash(style) + "; script-src " + cspHash(script)
+	policy := "default-src 'none'; img-src data:; worker-src 'self'; style-src " + csp.Hash([]byte(style)) + "; script-src " + csp.Hash([]byte(script))
 	return []byte(strings.NewReplacer("{{policy}}", policy, "{{style}}", style, "{{course}}", string(data), "{{script}}", script).Replace(skeleton)), nil
-}
-
-func cspHash(text string) string {
-	hash := sha256.Sum256([]byte(text))
-	return "'sha256-" + base64.StdEncoding.EncodeToString(hash[:]) + "'"
 }

@@ -28,8 +28,9 @@ func allRows() []row {
 	for i := range rows {
 		rows[i].ours += " " + strings.Join(importableByAll, " ")
 	}
+	libraries := map[string]string{"internal/base/wording": "kmsg"}
 	for _, name := range importableByAll {
-		rows = append(rows, row{name: name})
+		rows = append(rows, row{name: name, libraries: libraries[name]})
 	}
 	return rows
 }
