@@ -205,9 +205,6 @@ func (p *Partition) DeadLettered(r Range) {
 // HasUnstored reports whether there is a change to store.
 func (p *Partition) HasUnstored() bool { return p.changes > p.stored }
 
-// IsStored reports whether a change is stored.
-func (p *Partition) IsStored(change uint64) bool { return change <= p.stored }
-
 // Unstored returns the state to store, and the number of the newest change in it. A delivery that is in progress is
 // not part of the state.
 func (p *Partition) Unstored() (s State, change uint64) {
