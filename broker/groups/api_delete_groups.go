@@ -57,6 +57,9 @@ func (g *Groups) deleteGroup(ctx context.Context, id string) error {
 	if err == nil {
 		err = pending.Await(ctx)
 	}
+	if err == nil {
+		err = s.checkGroupsMayChange()
+	}
 	if err == nil && g.cfg.DeleteShareState != nil && g.Type(id) == consumergroup.ShareGroup {
 		s.creations.stop(id)
 		err = g.cfg.DeleteShareState(ctx, id)

@@ -108,7 +108,14 @@ func (g *Groups) receiveHeartbeat(ctx context.Context, r *wire.Request, req kmsg
 			return nil, err
 		}
 	}
-	if h.relay.channel = g.cfg.Relays; h.MemberID == "" {
+	if err := s.checkGroupsMayChange(); err != nil {
+		if _, isMember := h.before.Member(h.MemberID); isMember && h.Epoch > 0 {
+			h.renewSessionLater()
+		}
+		return nil, err
+	}
+	h.relay.channel = g.cfg.Relays
+	if h.MemberID == "" {
 		h.MemberID = g.newMemberID(h.ClientID[:min(len(h.ClientID), 100)])
 		h.relay.NewMemberID = h.MemberID
 	}
@@ -220,7 +227,13 @@ func (h *memberHeartbeat) confirmAlone() (heartbeat.Response, error) {
 		return h.Type == consumergroup.ConsumerGroup, err
 	})
 	if err == nil {
-		s.groups.alive.queue(activity{member: who, shard: s, generation: h.Epoch, groupType: h.Type}, 0, time.Now())
+		h.renewSessionLater()
 	}
 	return resp, err
+}
+
+// renewSessionLater reports to the active coordinator, in the background, that the member is alive.
+func (h *memberHeartbeat) renewSessionLater() {
+	s, who := h.relay.shard, member{h.Group, h.MemberID}
+	s.groups.alive.queue(activity{member: who, shard: s, generation: h.Epoch, groupType: h.Type}, 0, time.Now())
 }

@@ -98,7 +98,11 @@ func (g *Groups) startRelay(ctx context.Context, r *wire.Request, group string, 
 	if group == "" {
 		return groupErrorReply(r, metadata.ErrInvalidGroupID)
 	}
-	if _, err := g.shards.Loaded(ctx, group); err != nil {
+	s, err := g.shards.Loaded(ctx, group)
+	if err == nil {
+		err = s.checkClassicRequest(group, r.Body)
+	}
+	if err != nil {
 		return groupErrorReply(r, err)
 	}
 	return g.relayedOr(ctx, r, group, channel, newMemberID, 0, nil)

@@ -28,6 +28,7 @@
 //     (leases.go), and the active coordinator is notified later (keep_alive.go). A broker that may have been
 //     fenced confirms nothing by itself (groups.go: mayConfirmAlone). A broker that has been replaced by an
 //     election and does not know it keeps confirming until then.
+//   - With Strict, a request that would make Kafka write fails while the partition is below min ISR (min_isr.go).
 //   - Transient failures are reported only with error codes that clients retry (codes.go).
 //   - Expired offsets are deleted with tombstones, and groups that are left with neither members nor
 //     offsets are deleted too (expire.go). A group that has never had members exists until that periodic

@@ -20,6 +20,9 @@ func (g *Groups) EnsureEmptyShareGroup(ctx context.Context, group string) error 
 	if err == nil {
 		err = s.checkNoOffsets(group)
 	}
+	if err == nil {
+		err = s.checkGroupsMayChange()
+	}
 	if err != nil {
 		return err
 	}

@@ -123,6 +123,16 @@ func (l *Leadership) reportOutage() {
 	})
 }
 
+// CheckMinISR returns the error that a write to a loaded shard would get because too few replicas are in sync, or nil.
+// Like such a write, it reports the outage.
+func (l *Leadership) CheckMinISR() error {
+	why := l.outageReason()
+	if why == "" {
+		return nil
+	}
+	return l.waitError(fmt.Errorf("%w: %s-%d: %s", metadata.ErrNotEnoughReplicas, l.cfg.Topic, l.Partition, why))
+}
+
 // epochBegun is called when the first record of the leader epoch is committed.
 func (l *Leadership) epochBegun() {
 	l.outage.begun.Store(true)
