@@ -118,6 +118,13 @@ const (
 	// Two members of a "group" subscribe to the Topic in different ways, which loses messages on RocketMQ: "client" with
 	// "tags", and "other" with "otherTags". The tags are "" for a member that does not subscribe to the topic.
 	RocketMQSubscriptionsDiffer Kind = "rocketmq.subscriptions-differ"
+
+	// A "client" has marked a batch with a "flag" other than "true". The gateway accepts the batch, but RocketMQ would
+	// store it as one unreadable message.
+	RocketMQBatchFlag Kind = "rocketmq.batch-flag"
+
+	// The gateway cannot listen on its VIP "port", to which Java clients up to 4.4 send: "why".
+	RocketMQNoVIPPort Kind = "rocketmq.no-vip-port"
 )
 
 // Events about replicas. The broker that hosts the replica emits these.

@@ -156,6 +156,8 @@ var narrations = map[Kind]func(Event) string{
 	RocketMQStarted:    func(Event) string { return "the RocketMQ gateway starts again" },
 
 	RocketMQSubscriptionsDiffer: rocketMQSubscriptionsDiffer,
+	RocketMQBatchFlag:           rocketMQBatchFlag,
+	RocketMQNoVIPPort:           rocketMQNoVIPPort,
 
 	UnderMinISR: func(e Event) string {
 		return fmt.Sprintf("%s rejects writes with acks=all: its ISR is %s, and min.insync.replicas is %v", e.partition(), set(e.get("isr")), e.get("min"))

@@ -31,3 +31,13 @@ func rocketMQSubscriptionsDiffer(e Event) string {
 	return fmt.Sprintf("the members of RocketMQ group %v disagree about %s, so the group misses messages: %v %s, and %v %s; give each subscription its own group",
 		e.get("group"), e.Topic, e.get("client"), subscription("tags"), e.get("other"), subscription("otherTags"))
 }
+
+func rocketMQBatchFlag(e Event) string {
+	return fmt.Sprintf("client %v sends a batch with batch=%v, which RocketMQ would store as one unreadable message; "+
+		"send the messages one by one", e.get("client"), e.get("flag"))
+}
+
+func rocketMQNoVIPPort(e Event) string {
+	return fmt.Sprintf("the RocketMQ gateway cannot listen on its VIP port %v (%v); "+
+		"Java clients up to 4.4 need -Dcom.rocketmq.sendMessageWithVIPChannel=false", e.get("port"), e.get("why"))
+}

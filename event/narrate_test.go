@@ -133,6 +133,8 @@ func sampleEvents() []Event {
 		{Kind: RocketMQKilled, Node: "rocketmq"},
 		{Kind: RocketMQStarted, Node: "rocketmq"},
 		{Kind: RocketMQSubscriptionsDiffer, Node: "rocketmq", Topic: "orders", Part: -1, Data: data{"group": "billing", "client": "bob", "tags": "paid", "other": "ann", "otherTags": ""}},
+		{Kind: RocketMQBatchFlag, Node: "rocketmq", Data: data{"client": "127.0.0.1:50412", "flag": "1"}},
+		{Kind: RocketMQNoVIPPort, Node: "rocketmq", Data: data{"port": 9874, "why": "it is taken"}},
 	}
 	for i := range events {
 		events[i].Seq = uint64(i + 1)

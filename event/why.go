@@ -139,6 +139,8 @@ var rules = map[Kind]func(Event) string{
 	RocketMQStarted:    always("The gateway reads the delayed and half messages from their topic. Clients register again with their next heartbeat."),
 
 	RocketMQSubscriptionsDiffer: always("The members of a group divide the queues, and RocketMQ filters all of them by one subscription. So every member must have the same topics and tags."),
+	RocketMQBatchFlag:           always("RocketMQ splits a batch only if its flag is the word true. The gateway is more lenient, so this program works only here."),
+	RocketMQNoVIPPort:           always("A RocketMQ broker also listens two ports below its own, and old Java clients send there by default."),
 
 	LogRecovered:  recoveryRule,
 	LogDamaged:    always("Every batch has a checksum, so damage is detected before the record is returned to a reader."),
