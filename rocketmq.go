@@ -28,7 +28,8 @@ type rocketMQConfig struct {
 
 // RocketMQ starts a gateway for the clients of RocketMQ's remoting protocol. It is their name server and their broker
 // on one port; with 0 it takes a free one. It keeps their messages and offsets in the cluster's topics, where Kafka's
-// clients can read them too. See docs/rocketmq.md.
+// clients can read them too. Like RocketMQ, it also listens two ports below, if that VIP port is free. See
+// docs/rocketmq.md.
 //
 // The gateway listens on 127.0.0.1 regardless of [Listen], or in memory with [InMemoryClients]. [Cluster.RocketMQ]
 // returns it. It has no authentication and every right, even if the cluster has [SASL] or [ACLs].
@@ -112,6 +113,10 @@ type RocketMQGateway struct {
 	bind string // the address to listen on
 	addr string // the address to dial
 
+	// withoutVIP is set if the VIP port was taken at the first start. Later starts leave that port alone, because it may
+	// belong to a node that is down.
+	withoutVIP bool
+
 	slot    chan struct{}        // one slot, held while running is used
 	running interface{ Close() } // nil while the gateway is down
 	down    atomic.Bool          // for snapshots, which must not wait for slot
@@ -164,12 +169,7 @@ func (c *Cluster) startRocketMQ(ctx context.Context) error {
 
 // startGateway listens and starts a process. The first call fixes the address.
 func startGateway(g *RocketMQGateway) (*rocketmq.Gateway, error) {
-	on := g.c.network.Host(rocketmq.Node)
-	listen := on.ListenTCP
-	if g.c.cfg.inMemory {
-		listen = on.Listen
-	}
-	l, err := listen(g.bind, false)
+	l, err := listenForGateway(g)
 	if errno.Is(err, syscall.EADDRINUSE) {
 		return nil, fmt.Errorf("%s is taken: stop the program that uses it, or choose another port with RocketMQ: %w", g.bind, err)
 	} else if err != nil {
@@ -177,18 +177,34 @@ func startGateway(g *RocketMQGateway) (*rocketmq.Gateway, error) {
 	}
 	if g.addr == "" {
 		host, _, _ := net.SplitHostPort(g.bind)
-		_, port, _ := net.SplitHostPort(l.Addr().String())
+		_, port, _ := net.SplitHostPort(l.Main.Addr().String())
 		g.bind = net.JoinHostPort(host, port)
 		if net.ParseIP(host).IsUnspecified() {
 			host = "127.0.0.1"
 		}
 		g.addr = net.JoinHostPort(host, port)
+		g.withoutVIP = l.VIP == nil
 	}
 	running, err := rocketmq.Start(g.cfg, l)
 	if err != nil {
 		l.Close()
 	}
 	return running, err
+}
+
+func listenForGateway(g *RocketMQGateway) (rocketmq.Listeners, error) {
+	on := g.c.network.Host(rocketmq.Node)
+	listen := func(address string) (net.Listener, error) {
+		if g.c.cfg.inMemory {
+			return on.Listen(address, false)
+		}
+		return on.ListenTCP(address, false)
+	}
+	if g.withoutVIP {
+		l, err := listen(g.bind)
+		return rocketmq.Listeners{Main: l}, err
+	}
+	return rocketmq.Listen(listen, g.bind, g.cfg.Events)
 }
 
 // process returns Snapshot.RocketMQ. g may be nil.

@@ -42,6 +42,7 @@ public class Admin {
 
         var producer = new DefaultMQProducer("shop");
         producer.setNamesrvAddr(nameServer);
+        producer.setVipChannelEnabled(true); // as clients up to 4.4 do by default
         producer.setSendMsgTimeout(30_000);
         producer.start();
         SendResult last = null;
@@ -60,6 +61,7 @@ public class Admin {
         consumer.start();
         await("16 messages", () -> Set.copyOf(got).size() == 16);
 
+        expect("clusterList -m", "broker-a .* [1-9]\\d+ +[1-9]\\d+");
         expect("topicStatus -t TestTopic", "broker-a +7 +0 +2 +2\\d\\d\\d-");
         expect("topicStatus -t TestTopic -c DefaultCluster", "broker-a +7 +0 +2 ");
         eventually("consumerProgress -g billing", "(?s)TestTopic +broker-a +7 +2 +2 +0 .*Diff Total: 0");
@@ -74,6 +76,9 @@ public class Admin {
         expect("queryMsgByKey -t TestTopic -k order-15", last.getMsgId());
         expect("queryMsgByUniqueKey -t TestTopic -i " + last.getMsgId(), "\\[order-15]");
         expect("printMsg -t TestTopic", "BODY: body 15");
+
+        eventually("resetOffsetByTime -g misspelt -t TestTopic -s 1", "CODE: 26");
+        eventually("deleteTopic -t TRANS_CHECK_MAX_TIME_TOPIC -c DefaultCluster", "CODE: 29");
 
         got.clear();
         expect("resetOffsetByTime -g billing -t TestTopic -s 1", "broker-a +7 +0");

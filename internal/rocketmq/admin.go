@@ -111,14 +111,19 @@ func (c *conn) clusterInfo(context.Context, *request) (*remoting.Frame, error) {
 func (c *conn) brokerStatus(context.Context, *request) (*remoting.Frame, error) {
 	g := c.g
 	g.mu.Lock()
-	sentTotal, pulledTotal := g.progress.sentTotal, g.progress.pulledTotal
+	g.progress.advance(time.Now())
+	totals := g.progress.totals
 	g.mu.Unlock()
 	rate := func(pulled bool) string { return strconv.FormatFloat(g.rate(flow{pulled: pulled}), 'f', 1, 64) }
 	return jsonResponse(object{"table": remoting.Fields{
 		"brokerActive": "true", "brokerVersionDesc": remoting.VersionName, "brokerVersion": decimal(remoting.Version),
 		"bootTimestamp": decimal(g.started.UnixMilli()), "runtime": time.Since(g.started).Round(time.Second).String(),
-		"putTps": rate(false), "getTransferredTps": rate(true), "msgPutTotalTodayNow": decimal(sentTotal), "msgGetTotalTodayNow": decimal(pulledTotal),
-		"sendThreadPoolQueueSize": strconv.Itoa(len(g.sends)), "waitingMessages": decimal(g.scheduler.size.Load()),
+		"putTps": rate(false), "getTransferredTps": rate(true),
+		"msgPutTotalTodayNow": decimal(totals.now.sent), "msgGetTotalTodayNow": decimal(totals.now.pulled),
+		"msgPutTotalTodayMorning": decimal(totals.beforeToday.sent), "msgGetTotalTodayMorning": decimal(totals.beforeToday.pulled),
+		"msgPutTotalYesterdayMorning": decimal(totals.beforeYesterday.sent),
+		"msgGetTotalYesterdayMorning": decimal(totals.beforeYesterday.pulled),
+		"sendThreadPoolQueueSize":     strconv.Itoa(len(g.sends)), "waitingMessages": decimal(g.scheduler.size.Load()),
 		"sendThreadPoolQueueHeadWaitTimeMills": "0", "pullThreadPoolQueueSize": "0", "pullThreadPoolQueueHeadWaitTimeMills": "0", "pageCacheLockTimeMills": "0",
 	}})
 }

@@ -36,7 +36,32 @@ func (c *conn) deleteGroup(ctx context.Context, r *request) (*remoting.Frame, er
 		c.g.progress.forget(func(at groupQueue) bool { return at.group == group })
 		c.g.mu.Unlock()
 	}
+	c.g.noteGroup(group, false)
 	return nil, c.g.settings.set(ctx, groupKey+group, nil)
+}
+
+func (g *Gateway) noteGroup(group string, exists bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.progress.noteGroup(group, exists)
+}
+
+// checkGroupExists returns an error unless allGroupConfigs would list the group.
+func (g *Gateway) checkGroupExists(ctx context.Context, group string) error {
+	g.mu.Lock()
+	used, known := g.progress.groups[group]
+	g.mu.Unlock()
+	if used || g.settings.get(groupKey+group, new(groupSettings)) {
+		return nil
+	}
+	if !known {
+		committed, err := g.offsets.ofGroup(ctx, group)
+		if err != nil || len(committed) > 0 {
+			return err
+		}
+	}
+	why := "it does not exist; check its name, or create it with mqadmin updateSubGroup"
+	return &rejection{remoting.NoSuchGroup, fmt.Sprintf("RocketMQ group %q", group), why}
 }
 
 func (c *conn) groupConfig(_ context.Context, r *request) (*remoting.Frame, error) {
@@ -44,17 +69,22 @@ func (c *conn) groupConfig(_ context.Context, r *request) (*remoting.Frame, erro
 	if r.err != nil {
 		return nil, r.err
 	}
+	c.g.noteGroup(group, true)
 	return jsonResponse(c.g.settings.group(group))
 }
 
-// allGroupConfigs lists the groups that have settings, members or offsets.
+// allGroupConfigs lists the groups that have settings or offsets, or that clients have used, unless they have been deleted.
 func (c *conn) allGroupConfigs(ctx context.Context, _ *request) (*remoting.Frame, error) {
 	names, err := c.g.offsets.groupNames(ctx)
 	if err != nil {
 		return nil, err
 	}
 	c.g.mu.Lock()
-	names = slices.AppendSeq(names, maps.Keys(c.g.subscriptions))
+	names = slices.AppendSeq(names, maps.Keys(c.g.progress.groups))
+	names = slices.DeleteFunc(names, func(group string) bool {
+		exists, known := c.g.progress.groups[group]
+		return known && !exists
+	})
 	c.g.mu.Unlock()
 	table := object{}
 	for _, group := range append(names, c.g.settings.groupNames()...) {
@@ -136,9 +166,10 @@ func (c *conn) consumerConnections(_ context.Context, r *request) (*remoting.Fra
 }
 
 // consumerProgress describes the topics that the request names, or else those in which the group has offsets.
+// Unless the request has a list, it leaves out the topics to which the running group does not subscribe.
 func (c *conn) consumerProgress(ctx context.Context, r *request) (*remoting.Frame, error) {
 	group := r.group("consumerGroup")
-	topics := strings.FieldsFunc(r.Fields["topicList"]+";"+r.Fields["topic"], func(r rune) bool { return r == ';' })
+	topics := strings.FieldsFunc(cmp.Or(r.Fields["topicList"], r.Fields["topic"]), func(r rune) bool { return r == ';' })
 	for _, topic := range topics {
 		r.fail(checkTopic(topic))
 	}
@@ -154,18 +185,33 @@ func (c *conn) consumerProgress(ctx context.Context, r *request) (*remoting.Fram
 			topics = append(topics, q.topic)
 		}
 	}
+	if r.Fields["topicList"] == "" {
+		topics = c.g.withoutLeftTopics(group, topics)
+	}
 	slices.Sort(topics)
 	var queues []queue
+	var rate float64
 	for _, topic := range slices.Compact(topics) {
 		info, err := c.g.store.refresh(ctx, topic)
 		if err == nil {
 			queues = append(queues, queuesOf(topic, c.g.settings.topic(topic, info).ReadQueues)...)
+			rate += c.g.rate(flow{true, topic, group})
 		} else if !errors.Is(err, errNoTopic) {
 			return nil, err
 		}
 	}
 	rows, err := rowsOf(queues, func(q queue) (object, error) { return c.g.progressRow(ctx, groupQueue{group, q}, committed[q]) })
-	return offsetTable(queues, rows, fmt.Sprintf(`,"consumeTps":%.1f`, c.g.rate(flow{true, group}))), err
+	return offsetTable(queues, rows, fmt.Sprintf(`,"consumeTps":%.1f`, rate)), err
+}
+
+// withoutLeftTopics removes the topics that are not among a group's subscriptions, if it has any.
+func (g *Gateway) withoutLeftTopics(group string, topics []string) []string {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return slices.DeleteFunc(topics, func(topic string) bool {
+		_, subscribed := g.subscriptions[group][topic]
+		return !subscribed && len(g.subscriptions[group]) > 0
+	})
 }
 
 func (g *Gateway) progressRow(ctx context.Context, at groupQueue, committed int64) (object, error) {
@@ -190,6 +236,9 @@ func (c *conn) resetOffsets(ctx context.Context, r *request) (*remoting.Frame, e
 	group, timestamp := r.group("group"), r.numberOr("timestamp", 64, -1)
 	id, offset := int32(r.numberOr("queueId", 32, -1)), r.numberOr("offset", 64, -1)
 	topic, t, err := c.currentTopic(ctx, r)
+	if err == nil {
+		err = c.g.checkGroupExists(ctx, group)
+	}
 	if err != nil {
 		return nil, err
 	}

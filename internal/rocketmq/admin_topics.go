@@ -6,10 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
-	"slices"
-	"strings"
-	"time"
 
 	"github.com/brokersim/brokersim/internal/base/clock"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
@@ -20,7 +16,9 @@ func (c *conn) updateTopic(ctx context.Context, r *request) (*remoting.Frame, er
 	topic, write := r.topic("topic"), r.number("writeQueueNums", 32)
 	t := topicSettings{
 		Perm: int32(r.numberOr("perm", 32, mayRead|mayWrite)), WriteQueues: int32(write), ReadQueues: int32(r.numberOr("readQueueNums", 32, write)),
+		Ordered: r.flagOr("order", false),
 	}
+	r.fail(checkNoSystemTopic(topic))
 	queues := max(t.ReadQueues, t.WriteQueues)
 	switch {
 	case r.err != nil:
@@ -52,6 +50,7 @@ func (c *conn) updateTopic(ctx context.Context, r *request) (*remoting.Frame, er
 
 func (c *conn) deleteTopic(ctx context.Context, r *request) (*remoting.Frame, error) {
 	topic := r.topic("topic")
+	r.fail(checkNoSystemTopic(topic))
 	if r.err != nil {
 		return nil, r.err
 	}
@@ -94,7 +93,10 @@ func (c *conn) currentTopic(ctx context.Context, r *request) (topic string, t to
 }
 
 func (t topicSettings) config(topic string) object {
-	return object{"topicName": topic, "readQueueNums": t.ReadQueues, "writeQueueNums": t.WriteQueues, "perm": t.Perm, "topicFilterType": "SINGLE_TAG"}
+	return object{
+		"topicName": topic, "readQueueNums": t.ReadQueues, "writeQueueNums": t.WriteQueues,
+		"perm": t.Perm, "order": t.Ordered, "topicFilterType": "SINGLE_TAG",
+	}
 }
 
 func (c *conn) topicConfig(ctx context.Context, r *request) (*remoting.Frame, error) {
@@ -127,7 +129,7 @@ func (c *conn) topicStatus(ctx context.Context, r *request) (*remoting.Frame, er
 		start, t, err := c.g.store.bounds(ctx, q)
 		return object{"minOffset": start, "maxOffset": t.end, "lastUpdateTimestamp": t.stored}, err
 	})
-	return offsetTable(queues, rows, fmt.Sprintf(`,"topicPutTps":%.1f`, c.g.rate(flow{name: topic}))), err
+	return offsetTable(queues, rows, fmt.Sprintf(`,"topicPutTps":%.1f`, c.g.rate(flow{topic: topic}))), err
 }
 
 // earliestTime returns the time of a queue's first message, or -1.
@@ -153,40 +155,4 @@ func (c *conn) viewMessage(ctx context.Context, r *request) (*remoting.Frame, er
 		return nil, err
 	}
 	return &remoting.Frame{Body: appendForClient(nil, m, c.host)}, nil
-}
-
-// maxFound limits the messages that a query returns, as in RocketMQ.
-const maxFound = 64
-
-// queryByKey finds messages by one of their keys, or by their producer's id. There is no index, so it reads the topic.
-func (c *conn) queryByKey(ctx context.Context, r *request) (*remoting.Frame, error) {
-	key, count := r.Fields["key"], min(r.numberOr("maxNum", 32, maxFound), maxFound)
-	begin, end := r.numberOr("beginTimestamp", 64, 0), r.numberOr("endTimestamp", 64, math.MaxInt64)
-	topic, t, err := c.currentTopic(ctx, r)
-	if err != nil {
-		return nil, err
-	}
-	var body []byte
-	for _, q := range queuesOf(topic, max(t.ReadQueues, t.WriteQueues)) {
-		err := c.g.store.scan(ctx, q, begin, func(m remoting.Message) bool {
-			if count <= 0 || len(body) >= remoting.MaxBodyBytes {
-				return false
-			}
-			if m.Stored >= begin && m.Stored <= end && (m.Properties[idProperty] == key || slices.Contains(strings.Fields(m.Properties[keysProperty]), key)) {
-				body, count = appendForClient(body, m, c.host), count-1
-			}
-			return true
-		})
-		if errors.Is(ctx.Err(), context.DeadlineExceeded) { // Java's client shows no error, so this needs an event
-			why := fmt.Sprintf("the topic could not be read within %v; give the query a later start time", adminTimeout)
-			return nil, &rejection{remoting.SystemError, "a query by key in RocketMQ topic " + topic, why}
-		} else if err != nil {
-			return nil, err
-		}
-	}
-	resp := &remoting.Frame{Body: body, Fields: remoting.Fields{"indexLastUpdateTimestamp": decimal(time.Now().UnixMilli()), "indexLastUpdatePhyoffset": "0"}}
-	if body == nil {
-		resp.Code, resp.Remark = remoting.NotFound, "no message in that time has the key"
-	}
-	return resp, nil
 }

@@ -102,6 +102,7 @@ func (c *conn) register(beat registration) (joined []string, ok bool) {
 		return nil, false
 	}
 	for _, group := range slices.Sorted(maps.Keys(beat.consumers)) {
+		g.progress.noteGroup(group, true)
 		g.subscriptions.update(group, beat.consumers[group])
 		if old, known := before.consumers[group]; known && maps.Equal(old, beat.consumers[group]) {
 			continue

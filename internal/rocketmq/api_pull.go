@@ -101,6 +101,7 @@ func (c *conn) checkPull(ctx context.Context, p pull) error {
 		return err
 	}
 	c.g.mu.Lock()
+	c.g.progress.noteGroup(p.group, true)
 	broadcasts := c.g.members[c.id] != nil && c.g.members[c.id].styles[p.group].model == broadcasting
 	c.g.mu.Unlock()
 	topic, group, why := c.g.settings.topic(p.topic, info), c.g.settings.group(p.group), ""

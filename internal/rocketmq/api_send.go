@@ -6,7 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -68,7 +70,7 @@ func (r *request) body() (body []byte, batch bool, err error) {
 	if body, err = remoting.Decompress(r.Body, int32(sysFlag)); err != nil {
 		return nil, false, illegalMessage("%v", err)
 	}
-	return body, r.Code == remoting.SendBatch || r.flagOr("batch", false), nil
+	return body, r.Code == remoting.SendBatch || r.flagOr("batch", false) || r.Fields["batch"] == "1", nil
 }
 
 // messages returns the messages of a send request.
@@ -117,6 +119,9 @@ func (c *conn) send(ctx context.Context, r *request) (*remoting.Frame, error) {
 	if err != nil {
 		return nil, err
 	}
+	if batch && !r.flagOr("batch", false) {
+		c.reportBatchFlag(r.Fields["batch"])
+	}
 	if batch && len(body) >= manyMessagesBytes {
 		select {
 		case c.g.largeBatch <- struct{}{}:
@@ -146,6 +151,16 @@ func (c *conn) send(ctx context.Context, r *request) (*remoting.Frame, error) {
 		c.g.mu.Unlock()
 	}
 	return resp, err
+}
+
+// reportBatchFlag emits an event, once for each host, about a batch that RocketMQ would not recognize as one.
+func (c *conn) reportBatchFlag(flag string) {
+	addr := c.nc.RemoteAddr().String()
+	host, _, _ := net.SplitHostPort(addr)
+	c.g.cfg.Events.Emit(event.Event{
+		Kind: event.RocketMQBatchFlag, Node: Node, Part: -1, Once: event.Key("batch-flag/" + host),
+		Data: map[string]any{"client": addr, "flag": fmt.Sprintf("%.20s", flag)},
+	})
 }
 
 // sendRetry stores a message that a consumer sends to its retry topic because SendBack has failed. Java's ordered
@@ -193,6 +208,9 @@ func (c *conn) sendToQueue(ctx context.Context, r *request, q queue, all []remot
 func (c *conn) prepareQueue(ctx context.Context, q queue, queues int32) (*topicInfo, error) {
 	if q.topic == templateTopic {
 		return nil, illegalMessage("%s only describes the topics that sends create; choose another topic", templateTopic)
+	}
+	if slices.Contains(closedSystemTopics, q.topic) {
+		return nil, forbidden("a send to RocketMQ topic "+q.topic, "it is a system topic; choose another one")
 	}
 	info, err := c.g.store.queue(ctx, q)
 	if errors.Is(err, errNoTopic) && c.g.cfg.AutoCreate {

@@ -2,6 +2,7 @@ package rocketmq
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,7 @@ type conn struct {
 	g    *Gateway
 	id   int64
 	nc   net.Conn
-	host netip.AddrPort // the gateway's IPv4 address in messages
+	host netip.AddrPort // the gateway's IPv4 address in messages; never with the VIP port
 	out  chan outgoing
 
 	deliveries  chan struct{} // a slot for each pull that holds messages, and for each administrative request
@@ -54,9 +55,11 @@ type outgoing struct {
 func newConn(g *Gateway, id int64, nc net.Conn) *conn {
 	c := &conn{g: g, id: id, nc: nc, out: make(chan outgoing, 256), deliveries: make(chan struct{}, maxDeliveries)}
 	c.open, c.close = context.WithCancel(g.life)
-	if c.host, _ = netip.ParseAddrPort(nc.LocalAddr().String()); !c.host.Addr().Is4() {
-		c.host = netip.AddrPortFrom(netip.AddrFrom4([4]byte{127, 0, 0, 1}), c.host.Port())
+	ip := netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	if local, _ := netip.ParseAddrPort(nc.LocalAddr().String()); local.Addr().Is4() {
+		ip = local.Addr()
 	}
+	c.host = netip.AddrPortFrom(ip, uint16(portOf(g.listeners.Main)))
 	return c
 }
 
@@ -107,11 +110,8 @@ func (c *conn) read(running *sync.WaitGroup) error {
 
 // address returns the gateway's address for the client of this connection.
 func (c *conn) address() string {
-	addr := c.nc.LocalAddr().String()
-	if _, port, err := net.SplitHostPort(addr); err == nil && c.g.cfg.Advertise != "" {
-		return net.JoinHostPort(c.g.cfg.Advertise, port)
-	}
-	return addr
+	host, _, _ := net.SplitHostPort(c.nc.LocalAddr().String())
+	return net.JoinHostPort(cmp.Or(c.g.cfg.Advertise, host), decimal(int64(c.host.Port())))
 }
 
 func (c *conn) reportUnreadable(err error) {

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/brokersim/brokersim/event"
@@ -29,13 +30,14 @@ type Config struct {
 	Logger     *slog.Logger
 }
 
-// A Gateway serves RocketMQ's clients on one listener.
+// A Gateway serves RocketMQ's clients.
 type Gateway struct {
 	cfg        Config
-	listener   net.Listener
+	listeners  Listeners
+	lastConnID atomic.Int64
 	life       context.Context
 	end        context.CancelFunc
-	running    sync.WaitGroup // counts the accept loop, the scheduler, the load of the settings and the connections
+	running    sync.WaitGroup // counts the accept loops, the scheduler, the load of the settings and the connections
 	store      *store
 	offsets    *offsets
 	scheduler  *scheduler
@@ -55,10 +57,10 @@ type Gateway struct {
 // maxSends limits the sends in progress, each of which may hold a decompressed body. Further ones wait.
 const maxSends = 256
 
-// Start starts a gateway, which owns the listener unless Start fails. It does not wait for the brokers.
-func Start(cfg Config, l net.Listener) (*Gateway, error) {
+// Start starts a gateway, which owns the listeners unless Start fails. It does not wait for the brokers.
+func Start(cfg Config, l Listeners) (*Gateway, error) {
 	g := &Gateway{
-		cfg: cfg, listener: l, started: time.Now(), sends: make(chan struct{}, maxSends), largeBatch: make(chan struct{}, 1),
+		cfg: cfg, listeners: l, started: time.Now(), sends: make(chan struct{}, maxSends), largeBatch: make(chan struct{}, 1),
 		conns: map[int64]*conn{}, members: members{}, subscriptions: groupSubscriptions{}, progress: newProgress(),
 	}
 	g.life, g.end = context.WithCancel(context.Background())
@@ -71,7 +73,10 @@ func Start(cfg Config, l net.Listener) (*Gateway, error) {
 	g.scheduler, g.settings = newScheduler(g), newSettings(g.store)
 	g.running.Go(func() { g.settings.load(g.life) })
 	g.running.Go(func() { g.scheduler.run(g.life) })
-	g.running.Go(g.accept)
+	g.running.Go(func() { g.accept(l.Main) })
+	if l.VIP != nil {
+		g.running.Go(func() { g.accept(l.VIP) })
+	}
 	return g, nil
 }
 
@@ -93,22 +98,22 @@ func (g *Gateway) AwaitReady(ctx context.Context) error {
 // of the gateway have ended.
 func (g *Gateway) Close() {
 	g.end()
-	g.listener.Close()
+	g.listeners.Close()
 	g.running.Wait()
 	g.offsets.writers.Wait()
 	g.store.close()
 }
 
-func (g *Gateway) accept() {
-	for id := int64(1); g.life.Err() == nil; id++ {
-		nc, err := g.listener.Accept()
+func (g *Gateway) accept(l net.Listener) {
+	for g.life.Err() == nil {
+		nc, err := l.Accept()
 		if errors.Is(err, net.ErrClosed) {
 			return
 		} else if err != nil { // the process is out of file descriptors, for example
 			clock.Sleep(g.life, 5*retryBackoff)
 			continue
 		}
-		g.running.Go(newConn(g, id, nc).serve)
+		g.running.Go(newConn(g, g.lastConnID.Add(1), nc).serve)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
@@ -71,6 +72,25 @@ func checkTopic(topic string) error {
 		return nil
 	}
 	return &rejection{remoting.NoSuchTopic, fmt.Sprintf("RocketMQ topic %.130q", topic), why}
+}
+
+// RocketMQ's system topics cannot be created, changed or deleted. Clients may send to the open ones.
+var (
+	closedSystemTopics = []string{
+		abandonedTopic, "SCHEDULE_TOPIC_XXXX", "RMQ_SYS_TRANS_HALF_TOPIC", "RMQ_SYS_TRANS_OP_HALF_TOPIC",
+		"SELF_TEST_TOPIC", "OFFSET_MOVED_EVENT",
+	}
+	openSystemTopics = []string{
+		templateTopic, brokerName, clusterName, clusterName + "_REPLY_TOPIC",
+		"RMQ_SYS_TRACE_TOPIC", "BenchmarkTest", "CHECKPOINT_TOPIC",
+	}
+)
+
+func checkNoSystemTopic(topic string) error {
+	if slices.Contains(closedSystemTopics, topic) || slices.Contains(openSystemTopics, topic) || strings.HasPrefix(topic, "rmq_sys_") {
+		return &rejection{remoting.BadParameter, "a change of RocketMQ topic " + topic, "it is a system topic; choose another one"}
+	}
+	return nil
 }
 
 // maxGroupBytes is the length of the longest group name, as in RocketMQ.

@@ -22,20 +22,47 @@ type groupQueue struct {
 type progress struct {
 	resets map[groupQueue]int64 // the offsets of a reset that no consumer has been told yet
 	pulled map[groupQueue]int64 // the offset after the last pull
+	groups map[string]bool      // true if a group has been used, and false if it has been deleted since
 
-	period                 int64 // counts ratePeriod since 1970
-	current, previous      map[flow]int64
-	sentTotal, pulledTotal int64 // messages since the start
+	period            int64 // counts ratePeriod since 1970
+	current, previous map[flow]int64
+
+	totals dailyTotals
 }
 
-// A flow is the messages that are sent to a topic, or those that a group pulls. Without a name it is all of them.
+// messageCounts are numbers of messages since the gateway's start.
+type messageCounts struct{ sent, pulled int64 }
+
+// dailyTotals has the counts now, and at the last two midnights in local time.
+type dailyTotals struct {
+	today                             time.Time // the last midnight
+	now, beforeToday, beforeYesterday messageCounts
+}
+
+func (t *dailyTotals) advance(now time.Time) {
+	year, month, day := now.Date()
+	today := time.Date(year, month, day, 0, 0, 0, 0, now.Location())
+	if !today.After(t.today) {
+		return
+	}
+	t.beforeYesterday = t.now
+	if today.Equal(t.today.AddDate(0, 0, 1)) {
+		t.beforeYesterday = t.beforeToday
+	}
+	t.today, t.beforeToday = today, t.now
+}
+
+// A flow is the messages that are sent to a topic, or those that a group pulls from it. Without names it is all of them.
 type flow struct {
-	pulled bool
-	name   string
+	pulled       bool
+	topic, group string
 }
 
 func newProgress() progress {
-	return progress{resets: map[groupQueue]int64{}, pulled: map[groupQueue]int64{}, current: map[flow]int64{}}
+	return progress{
+		resets: map[groupQueue]int64{}, pulled: map[groupQueue]int64{},
+		groups: map[string]bool{}, current: map[flow]int64{},
+	}
 }
 
 // reset makes the next pull of a queue move to offset. It reports false if too many resets are waiting.
@@ -55,18 +82,26 @@ func (p *progress) forget(deleted func(groupQueue) bool) {
 	}
 }
 
+// noteGroup records that a group exists, or has been deleted. RocketMQ creates a group when a client first uses it.
+func (p *progress) noteGroup(group string, exists bool) {
+	if len(p.groups) >= maxTracked {
+		clear(p.groups)
+	}
+	p.groups[group] = exists
+}
+
 func (p *progress) notePull(at groupQueue, next int64, count int, now time.Time) {
 	if len(p.pulled) >= maxTracked {
 		clear(p.pulled)
 	}
 	p.pulled[at] = next
-	p.pulledTotal += int64(count)
-	p.count(flow{true, at.group}, count, now)
+	p.count(flow{true, at.topic, at.group}, count, now)
+	p.totals.now.pulled += int64(count)
 }
 
 func (p *progress) noteSend(topic string, count int, now time.Time) {
-	p.sentTotal += int64(count)
-	p.count(flow{false, topic}, count, now)
+	p.count(flow{topic: topic}, count, now)
+	p.totals.now.sent += int64(count)
 }
 
 func (p *progress) count(f flow, n int, now time.Time) {
@@ -88,7 +123,9 @@ func (p *progress) advance(now time.Time) {
 	if period == p.period {
 		return
 	}
-	if p.previous = p.current; period != p.period+1 {
+	p.totals.advance(now) // Each midnight begins a period.
+	p.previous = p.current
+	if period != p.period+1 {
 		p.previous = nil
 	}
 	p.period, p.current = period, map[flow]int64{}

@@ -3,6 +3,7 @@ package rocketmq
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
@@ -41,12 +42,12 @@ func (r *request) numberOr(name string, bits int, missing int64) int64 {
 	return r.number(name, bits)
 }
 
-// flagOr returns a field that is a boolean, or missing if it is anything else.
+// flagOr returns a boolean field that may be missing. As in RocketMQ, only the word "true" is true, and "1" is not.
 func (r *request) flagOr(name string, missing bool) bool {
-	if value, err := strconv.ParseBool(r.Fields[name]); err == nil {
-		return value
+	if r.Fields[name] == "" {
+		return missing
 	}
-	return missing
+	return strings.EqualFold(r.Fields[name], "true")
 }
 
 func (r *request) topic(name string) string {

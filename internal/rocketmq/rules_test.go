@@ -145,7 +145,7 @@ func TestProgress_RateIsThatOfTheLastPeriod(t *testing.T) {
 	p.noteSend("orders", 30, now)
 	p.noteSend("other", 10, now)
 	require.Zero(t, p.rate(flow{}, now))
-	require.Equal(t, []float64{3, 4}, []float64{p.rate(flow{name: "orders"}, now.Add(ratePeriod)), p.rate(flow{}, now.Add(ratePeriod))})
+	require.Equal(t, []float64{3, 4}, []float64{p.rate(flow{topic: "orders"}, now.Add(ratePeriod)), p.rate(flow{}, now.Add(ratePeriod))})
 	require.Zero(t, p.rate(flow{}, now.Add(2*ratePeriod)))
 }
 
@@ -187,4 +187,16 @@ func TestMembers_RegistrationsAreLimited(t *testing.T) {
 	require.True(t, register("first"))
 	require.False(t, register("second"))
 	require.Empty(t, ms.consumersOf("second"))
+}
+
+func TestProgress_KeepsTheTotalsOfTwoMidnights(t *testing.T) {
+	p := newProgress()
+	sendOn := func(day, count int) []int64 {
+		p.noteSend("orders", count, time.Date(2026, time.March, day, 12, 0, 0, 0, time.UTC))
+		return []int64{p.totals.beforeYesterday.sent, p.totals.beforeToday.sent, p.totals.now.sent}
+	}
+	require.Equal(t, []int64{0, 0, 1}, sendOn(1, 1))
+	require.Equal(t, []int64{0, 1, 11}, sendOn(2, 10))
+	require.Equal(t, []int64{1, 11, 111}, sendOn(3, 100))
+	require.Equal(t, []int64{111, 111, 112}, sendOn(5, 1))
 }

@@ -39,9 +39,10 @@ type topicSettings struct {
 	Perm        int32  `json:"perm"`
 	ReadQueues  int32  `json:"readQueueNums"` // 0 on disk: all partitions
 	WriteQueues int32  `json:"writeQueueNums"`
+	Ordered     bool   `json:"order,omitempty"` // it is only shown to tools
 }
 
-// groupSettings are those configs of a subscription group that have an effect here.
+// groupSettings are the configs of a subscription group.
 type groupSettings struct {
 	GroupName    string         `json:"groupName"`
 	Consume      bool           `json:"consumeEnable"`
@@ -49,6 +50,13 @@ type groupSettings struct {
 	RetryQueues  remoting.Int32 `json:"retryQueueNums"` // 0: a message that is sent back is dropped
 	MaxAttempts  remoting.Int32 `json:"retryMaxTimes"`  // for consumers that have no maximum of their own
 	NotifyOthers bool           `json:"notifyConsumerIdsChangedEnable"`
+
+	// These have no effect, and are only shown to tools. A tool uses its own default for one that is missing.
+	FromMin        *bool           `json:"consumeFromMinEnable,omitempty"`
+	Orderly        *bool           `json:"consumeMessageOrderly,omitempty"`
+	Broker         *remoting.Int64 `json:"brokerId,omitempty"`
+	BrokerIfSlow   *remoting.Int64 `json:"whichBrokerWhenConsumeSlowly,omitempty"`
+	TimeoutMinutes *remoting.Int32 `json:"consumeTimeoutMinute,omitempty"`
 }
 
 func defaultGroupSettings(group string) groupSettings {

@@ -86,6 +86,7 @@ func TestAdmin_FindsMessagesAndResetsOffsets(t *testing.T) {
 func TestAdmin_FollowsKafkasTools(t *testing.T) {
 	virtual(t, func(t *testing.T, c *brokertest.C) {
 		cl, admin := connect(t, c), kadm.NewClient(franz.Client(t, c))
+		cl.joinConsumers("ann", "*")
 		sendAndSkip := func() {
 			cl.send("orders", "skipped", nil)
 			cl.must(remoting.ResetOffsets, fields{"group": "billing", "topic": "orders"}, "")

@@ -46,8 +46,10 @@ type client struct {
 	requests []*remoting.Frame // from the gateway, and not yet taken by next
 }
 
-func connect(t *testing.T, c *brokertest.C) *client {
-	conn, err := c.Dial(t.Context(), "tcp", c.RocketMQ().Addr())
+func connect(t *testing.T, c *brokertest.C) *client { return connectTo(t, c, c.RocketMQ().Addr()) }
+
+func connectTo(t *testing.T, c *brokertest.C, addr string) *client {
+	conn, err := c.Dial(t.Context(), "tcp", addr)
 	require.NoError(t, err)
 	t.Cleanup(func() { conn.Close() })
 	return &client{t: t, Conn: conn}
@@ -183,9 +185,12 @@ func bodies(messages []remoting.Message) (all []string) {
 }
 
 // refusals returns the narrations of all client.refused events.
-func refusals(t *testing.T, c *brokertest.C) (text string) {
+func refusals(t *testing.T, c *brokertest.C) string { return narrations(t, c, event.ClientRefused) }
+
+// narrations returns a line for each event of a kind.
+func narrations(t *testing.T, c *brokertest.C, kind event.Kind) (text string) {
 	for _, e := range clustertest.Events(t, c) {
-		if e.Kind == event.ClientRefused {
+		if e.Kind == kind {
 			text += event.Narrate(e) + "\n"
 		}
 	}

@@ -77,6 +77,8 @@ const (
 	BadFilter       = 23
 	NoSubscription  = 24
 	OldSubscription = 25
+	NoSuchGroup     = 26
+	BadParameter    = 29
 	NotOnline       = 206
 )
 
