@@ -6,6 +6,8 @@ import (
 	_ "embed"
 	"regexp"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/base/textlines"
 )
 
 //go:embed glossary.md
@@ -20,8 +22,8 @@ type Entry struct {
 
 // Glossary returns the rows of glossary.md that have a column for a demo, in the order of the file.
 func Glossary() (entries []Entry) {
-	for line := range strings.Lines(glossary) {
-		if cells := strings.Split(strings.Trim(line, "| \r\n"), " | "); len(cells) == 3 && cells[0] != "word" {
+	for _, line := range textlines.Split(glossary) {
+		if cells := strings.Split(strings.Trim(line, "| "), " | "); len(cells) == 3 && cells[0] != "word" {
 			entries = append(entries, Entry{strings.Split(cells[0], ", "), cells[1], strings.TrimPrefix(cells[2], "-")})
 		}
 	}

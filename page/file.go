@@ -12,6 +12,7 @@ import (
 
 	"github.com/brokersim/brokersim/event"
 	"github.com/brokersim/brokersim/internal/base/csp"
+	"github.com/brokersim/brokersim/internal/base/textlines"
 	"github.com/brokersim/brokersim/internal/faults"
 )
 
@@ -169,5 +170,5 @@ func assemble(files fs.FS, data []byte) ([]byte, error) {
 // before it compares a script or a style with its hash in the policy.
 func asset(files fs.FS, name string) ([]byte, error) {
 	text, err := fs.ReadFile(files, "assets/"+name)
-	return []byte(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text))), err
+	return []byte(textlines.Normalize(string(text))), err
 }

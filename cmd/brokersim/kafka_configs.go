@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/properties"
+	"github.com/brokersim/brokersim/internal/base/textlines"
 	"github.com/brokersim/brokersim/metadata"
 )
 
@@ -175,7 +176,7 @@ var variableToKey = strings.NewReplacer("___", "-", "__", "_", "_", ".")
 
 // continuedLine matches a backslash that joins two lines, or one before the space to which YAML has folded the line break.
 // Kafka's images copy each value into a properties file, so a value of several lines is written in that way.
-var continuedLine = regexp.MustCompile(`\\(?:[ \t]*\r?\n[ \t]*|( ))`)
+var continuedLine = regexp.MustCompile(`\\(?:[ \t]*\n[ \t]*|( ))`)
 
 // kafkaVariables returns the configs in variables such as KAFKA_NUM_PARTITIONS, and after them those in Bitnami's form,
 // such as KAFKA_CFG_NUM_PARTITIONS.
@@ -185,7 +186,7 @@ func kafkaVariables(environ []string) []*foreignConfig {
 		name, value, _ := strings.Cut(entry, "=")
 		if rest, ok := strings.CutPrefix(name, "KAFKA_"); ok && !isServiceLink(name, value) {
 			rest, isBitnami := strings.CutPrefix(rest, "CFG_")
-			value = strings.TrimSpace(continuedLine.ReplaceAllString(value, "$1"))
+			value = strings.TrimSpace(continuedLine.ReplaceAllString(textlines.Normalize(value), "$1"))
 			c := &foreignConfig{key: variableToKey.Replace(strings.ToLower(rest)), value: value, source: name, origin: fromVariable}
 			if isBitnami {
 				bitnami = append(bitnami, c)

@@ -138,6 +138,23 @@ func TestUp_RunsASecuredComposeFile(t *testing.T) {
 	f.end(t)
 }
 
+func TestImportConfigs_ReadsJAASAsEditorsSaveIt(t *testing.T) {
+	const text = "// the users\rKafkaServer {\r M required\r user_dan=\"d\";\r};\r"
+	const option = "KAFKA_OPTS=-Djava.security.auth.login.config="
+	for name, variable := range map[string]string{
+		"CR":              option + writeProperties(t, text),
+		"UTF-16":          option + writeProperties(t, "\xff\xfe"+strings.Join(strings.Split(text, ""), "\x00")+"\x00"),
+		"continued at CR": "KAFKA_SASL_JAAS_CONFIG=M required \\\r user_dan=d;",
+	} {
+		t.Run(name, func(t *testing.T) {
+			u := up{kafkaEnv: true, security: securityFlags{sasl: true}}
+			_, err := u.importConfigs([]string{variable}, io.Discard)
+			require.NoError(t, err)
+			require.Equal(t, []string{"dan:d"}, u.security.users)
+		})
+	}
+}
+
 func TestImportConfigs_AVariableMayContinueItsLines(t *testing.T) {
 	u := up{kafkaEnv: true, security: securityFlags{sasl: true}}
 	_, err := u.importConfigs([]string{"KAFKA_LISTENER_NAME_APP_PLAIN_SASL_JAAS_CONFIG=M required \\\n  user_ann=\"a\" \\\r\nuser_bob=\"b\"\nuser_cat=c \\ user_dan=d ;\n"}, io.Discard)

@@ -78,7 +78,7 @@ func (im *importer) importJAASFile(c *foreignConfig) {
 	if m == nil {
 		return
 	}
-	text, err := properties.ReadFile(m[1])
+	text, err := properties.ReadText(m[1])
 	if err != nil {
 		c.ignore("its JAAS file cannot be read (" + err.Error() + "), so give the users with --user")
 		return

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/base/textlines"
 )
 
 // An outcome is how a test ends.
@@ -92,7 +94,7 @@ func eachLine(dir fs.FS, name string, read func(line string) error) error {
 	if err != nil {
 		return fmt.Errorf("%w; run this command in compat/conformance", err)
 	}
-	for i, line := range strings.Split(string(text), "\n") {
+	for i, line := range textlines.Split(string(text)) {
 		if line == "" || line[0] == '#' {
 			continue
 		}

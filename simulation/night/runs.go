@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/base/textlines"
 )
 
 // A run is one seed of one test of package simulation.
@@ -40,7 +42,7 @@ func runsInRotation(first, seeds uint64) iter.Seq[run] {
 func readRunList(file string) (iter.Seq[run], error) {
 	text, err := os.ReadFile(file)
 	var runs []run
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+	for i, line := range textlines.Split(string(text)) {
 		line, _, _ = strings.Cut(line, "#")
 		words := strings.Fields(line)
 		if len(words) == 0 {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/brokersim/brokersim/internal/base/csp"
+	"github.com/brokersim/brokersim/internal/base/textlines"
 )
 
 var (
@@ -39,7 +40,7 @@ func (c *Course) Page(withTasks bool) ([]byte, error) {
 	}
 	script := pictureScript + scoreScript + taskScript + courseScript
 	// A browser computes the hashes after it has replaced CRLF, which a checkout on Windows can contain.
-	style, script := strings.ReplaceAll(style, "\r\n", "\n"), strings.ReplaceAll(script, "\r\n", "\n")
+	style, script := textlines.Normalize(style), textlines.Normalize(script)
 	policy := "default-src 'none'; img-src data:; worker-src 'self'; style-src " + csp.Hash([]byte(style)) + "; script-src " + csp.Hash([]byte(script))
 	return []byte(strings.NewReplacer("{{policy}}", policy, "{{style}}", style, "{{course}}", string(data), "{{script}}", script).Replace(skeleton)), nil
 }

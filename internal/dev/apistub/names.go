@@ -11,6 +11,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/base/textlines"
 )
 
 // The files in the directory of the releases.
@@ -72,7 +74,7 @@ func checkNewNames(now, promised fs.FS) error {
 // readList returns the lines of a file, without comments and empty lines.
 func readList(files fs.FS, file string) (lines []string, _ error) {
 	text, err := fs.ReadFile(files, file)
-	for line := range strings.Lines(string(text)) {
+	for _, line := range textlines.Split(string(text)) {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
 			lines = append(lines, line)
 		}

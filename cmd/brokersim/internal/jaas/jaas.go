@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/brokersim/brokersim/internal/base/textlines"
 )
 
 // An Entry is one login module with its options.
@@ -30,7 +32,7 @@ type token struct {
 }
 
 func parse(text, punctuation string) (entries []Entry, _ error) {
-	tokens, err := tokenize(text, punctuation)
+	tokens, err := tokenize(textlines.Normalize(text), punctuation)
 	if err != nil {
 		return nil, err
 	}

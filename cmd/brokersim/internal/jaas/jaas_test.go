@@ -47,6 +47,14 @@ func TestParseFile(t *testing.T) {
 	require.Equal(t, []Entry{{"KafkaServer", "M", map[string]string{"user_ann": "a"}}, {"Client", "N", map[string]string{}}}, entries)
 }
 
+func TestParse_EveryLineEndingEndsAComment(t *testing.T) {
+	for _, ending := range []string{"\n", "\r\n", "\r"} {
+		entries, err := Parse("M required // the users" + ending + "user_ann=a;\n")
+		require.NoError(t, err, "%q", ending)
+		require.Equal(t, []Entry{{"", "M", map[string]string{"user_ann": "a"}}}, entries, "%q", ending)
+	}
+}
+
 func FuzzParse(f *testing.F) {
 	for _, seed := range []string{`S { M required a="b\1" /* c */ d='e'; };`, "\\\"\n\xff", "a=//"} {
 		f.Add(seed)

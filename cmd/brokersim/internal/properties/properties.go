@@ -2,6 +2,7 @@
 package properties
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -33,45 +34,34 @@ func ReadVerbatim(name string, source io.Reader) ([]Property, error) {
 	return read(name, source, false)
 }
 
-func read(name string, source io.Reader, hasEscapes bool) (all []Property, _ error) {
-	limited := &io.LimitedReader{R: source, N: maxFileBytes + 1}
-	lines := textinput.NewReader(limited, maxFileBytes, textinput.MayBeData)
-	var pending strings.Builder // the lines of a property so far
-	first, last := 0, 0         // their numbers; first is 0 between properties
-	finish := func() error {
-		if pending.Len() > 0 {
-			key, value, err := split(pending.String())
-			if err != nil {
-				return fmt.Errorf("%s:%d: %w", name, first, err)
-			}
-			all = append(all, Property{key, value, first})
-		}
-		pending.Reset()
-		first = 0
-		return nil
+// readLines returns all lines of a file, including the empty ones.
+func readLines(name string, source io.Reader) ([]string, error) {
+	contents, err := io.ReadAll(io.LimitReader(source, maxFileBytes+1))
+	if len(contents) > maxFileBytes {
+		return nil, fmt.Errorf("%s: a properties file has at most %d MiB; is this the right file?", name, maxFileBytes>>20)
 	}
-	for {
-		raw, err := lines.Next()
-		if limited.N == 0 || errors.Is(err, textinput.ErrTooLong) {
-			return nil, fmt.Errorf("%s: a properties file has at most %d MiB; is this the right file?", name, maxFileBytes>>20)
-		}
-		if errors.Is(err, io.EOF) {
-			err = finish()
-			return all, err
-		} else if err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", name, lines.Number(), err)
-		}
-		if lines.Number() > last+1 { // the reader has skipped an empty line, which ends a continued property
-			if err := finish(); err != nil {
-				return nil, err
-			}
-		}
-		line := strings.TrimFunc(string(raw), isBlank)
-		if last = lines.Number(); first == 0 {
+	text, decodeErr := textinput.Decode(contents)
+	lines := strings.Split(text, "\n")
+	if err := cmp.Or(err, decodeErr); err != nil {
+		return nil, fmt.Errorf("%s:%d: %w", name, len(lines), err)
+	}
+	return lines, nil
+}
+
+func read(name string, source io.Reader, hasEscapes bool) (all []Property, _ error) {
+	lines, err := readLines(name, source)
+	if err != nil {
+		return nil, err
+	}
+	var pending strings.Builder              // the lines of a property so far
+	first := 0                               // the number of the first of them; 0 between properties
+	for i, line := range append(lines, "") { // the empty line ends a property that the last line continues
+		line = strings.TrimFunc(line, isBlank)
+		if first == 0 {
 			if line == "" || line[0] == '#' || line[0] == '!' {
 				continue
 			}
-			first = last
+			first = i + 1
 		}
 		if !hasEscapes {
 			line = strings.ReplaceAll(line, `\`, `\\`)
@@ -81,10 +71,17 @@ func read(name string, source io.Reader, hasEscapes bool) (all []Property, _ err
 			continue
 		}
 		pending.WriteString(line)
-		if err := finish(); err != nil {
-			return nil, err
+		if pending.Len() > 0 {
+			key, value, err := split(pending.String())
+			if err != nil {
+				return nil, fmt.Errorf("%s:%d: %w", name, first, err)
+			}
+			all = append(all, Property{key, value, first})
 		}
+		pending.Reset()
+		first = 0
 	}
+	return all, nil
 }
 
 // isBlank reports whether r is white space, or an invisible character that editors and web pages leave behind.

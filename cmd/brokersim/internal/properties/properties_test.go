@@ -27,12 +27,14 @@ func TestRead_AsEditorsSaveAFile(t *testing.T) {
 		{"a", "1", 2}, {"b", "two words", 5}, {"c", "3", 6}, {"d", "x,y", 7}, {"e f", `C:\dir\`, 9}, {"g", "é😀\t=", 10}, {"h", "", 11}, {"i", "", 13},
 	}
 	for name, text := range map[string]string{
-		"plain":           sample,
-		"CRLF and a BOM":  "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n"),
-		"CR":              strings.ReplaceAll(sample, "\n", "\r"),
-		"stray spaces":    strings.ReplaceAll(sample, "\n", " \t\n\u00a0"),
-		"no last newline": strings.TrimSpace(sample),
-		"UTF-16":          "\xff\xfe" + strings.Join(strings.Split(sample, ""), "\x00") + "\x00",
+		"plain":            sample,
+		"CRLF and a BOM":   "\ufeff" + strings.ReplaceAll(sample, "\n", "\r\n"),
+		"CR":               strings.ReplaceAll(sample, "\n", "\r"),
+		"CR and a last LF": strings.ReplaceAll(sample, "\n", "\r") + " \n",
+		"LF and then CR":   strings.Replace(strings.ReplaceAll(sample, "\n", "\r"), "\r", "\n", 1),
+		"stray spaces":     strings.ReplaceAll(sample, "\n", " \t\n\u00a0"),
+		"no last newline":  strings.TrimSpace(sample),
+		"UTF-16":           "\xff\xfe" + strings.Join(strings.Split(sample, ""), "\x00") + "\x00",
 	} {
 		got, err := Read("f", strings.NewReader(text))
 		require.NoError(t, err, name)

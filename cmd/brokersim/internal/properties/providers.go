@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/brokersim/brokersim/cmd/brokersim/internal/textinput"
 )
 
 // Providers replaces references such as ${env:PASSWORD} in values, as Kafka's config providers do (KIP-297).
@@ -109,4 +111,17 @@ func ReadFile(name string) ([]byte, error) {
 	}
 	defer f.Close()
 	return io.ReadAll(io.LimitReader(f, maxFileBytes))
+}
+
+// ReadText is like ReadFile, but returns UTF-8 with LF line endings, however the file was saved.
+func ReadText(name string) ([]byte, error) {
+	contents, err := ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	text, err := textinput.Decode(contents)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", name, err)
+	}
+	return []byte(text), nil
 }

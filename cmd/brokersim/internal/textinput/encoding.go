@@ -9,6 +9,8 @@ import (
 	"io"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"github.com/brokersim/brokersim/internal/base/textlines"
 )
 
 // ErrEncoding is wrapped by the error for input that begins as UTF-16 or UTF-32 and does not stay valid.
@@ -34,6 +36,13 @@ func (e encoding) unit(b []byte) rune {
 		return rune(e.order.Uint16(b))
 	}
 	return rune(e.order.Uint32(b))
+}
+
+// Decode returns the contents of a file as UTF-8 with LF line endings. Its error wraps [ErrEncoding], and comes with the
+// text before the damage.
+func Decode(contents []byte) (string, error) {
+	text, err := io.ReadAll(decode(bytes.NewReader(contents)))
+	return textlines.Normalize(string(text)), err
 }
 
 // decode returns the source as UTF-8 if it is UTF-16 or UTF-32, and otherwise unchanged.

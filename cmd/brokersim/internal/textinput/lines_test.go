@@ -58,6 +58,33 @@ func TestReader_SameLinesInEveryEncodingAndLineEnding(t *testing.T) {
 	}
 }
 
+func TestDecode_SameTextInEveryEncodingAndLineEnding(t *testing.T) {
+	for _, input := range inEveryEncoding("Zoë\r\r\nĊ\r\r🍕\r\n\ufeffa\n\nb\r") {
+		text, err := Decode([]byte(input))
+		require.NoError(t, err, "%q", input)
+		require.Equal(t, "Zoë\nĊ\n\n🍕\na\n\nb\n", text, "%q", input)
+	}
+}
+
+// A Reader cannot use package textlines, because it must not wait for the byte after a CR.
+func FuzzReader_SplitsCommandsAsDecodeDoes(f *testing.F) {
+	f.Add("a\r\r\nb\r\rc\r\n\ufeffd\n\ne\r")
+	f.Fuzz(func(t *testing.T, input string) {
+		text, err := Decode([]byte(input))
+		if err != nil {
+			return
+		}
+		r := NewReader(strings.NewReader(input), 2*len(input), EndsLine)
+		for want := range strings.FieldsFuncSeq(text, func(r rune) bool { return r == '\n' }) {
+			line, err := r.Next()
+			require.NoError(t, err)
+			require.Equal(t, want, string(line))
+		}
+		_, err = r.Next()
+		require.ErrorIs(t, err, io.EOF)
+	})
+}
+
 func TestReader_Records(t *testing.T) {
 	for input, want := range map[string][]string{
 		"":                                  nil,
