@@ -77,6 +77,30 @@ func TestProgram_Faults(t *testing.T) {
 	}
 }
 
+func TestSchedule_InjectsFaultsThatNoSearchDraws(t *testing.T) {
+	for action, want := range map[string]string{
+		"fail-disk broker-1":    "failing disk",
+		"fail-disk coordinator": "failing disk",
+		"fill-disk coordinator": "full disk",
+		"one-way broker-1":      "nothing gets from broker 1",
+		"one-way cook":          "nothing gets from",
+		"fail-tokens":           "token endpoint",
+	} {
+		mustPass(t, "at 1s: "+action+" for 2s", func(r *Run) {
+			c := r.Start(append(small(), brokersim.SASL())...)
+			r.Go("cook", func(ctx context.Context, _ *Program) error {
+				<-ctx.Done()
+				return nil
+			})
+			time.Sleep(2 * time.Second)
+			require.Contains(r, fmt.Sprint(c.Snapshot().Faults), want)
+			time.Sleep(2 * time.Second)
+			require.Empty(r, c.Snapshot().Faults, action)
+			c.Must(brokersim.All(brokersim.ActiveCoordinator(), brokersim.FullISR()))
+		})
+	}
+}
+
 func TestProgram_StartsAgainAfterAnErrorOrTheGracePeriod(t *testing.T) {
 	mustPass(t, "at 2s: restart stubborn for 1s", func(r *Run) {
 		r.Start(small()...)

@@ -59,7 +59,9 @@ func TestSubcommands_PassTheirArgumentsUnchanged(t *testing.T) {
 
 func TestOutput_HasNoPassword(t *testing.T) {
 	f := startFixture(t, "-n 1 --control --mechanisms PLAIN")
-	for _, line := range []string{"setpassword bob tulip", `SetPassword "bob b" 'a tulip'`, "config set ssl.key.password=tulip"} {
+	for _, line := range []string{
+		"setpassword bob tulip", `SetPassword "bob b" 'a tulip'`, "set-password bob tulip", "config set ssl.key.password=tulip",
+	} {
 		require.NotContains(t, fmt.Sprint(f.do(line)), "tulip")
 	}
 	require.Equal(t, "setpassword bob [hidden]: done\n", printedBy(t, "setpassword", "bob", "tulip", "--control", f.Control))

@@ -21,8 +21,8 @@ type Kind struct {
 
 	// Event reports the fault, and CoordinatorEvent does so instead if it is set and the target is a coordinator node.
 	Event, CoordinatorEvent event.Kind
-	// Weights says how often a search draws the fault for each class of targets. A schedule may have only those
-	// combinations whose weight is above zero.
+	// Weights says how often a search draws the fault for each class of targets. A person may also write
+	// a combination whose weight is zero; see Classes.
 	Weights Weights
 
 	Instant      bool // the fault has no duration, and cannot be undone
@@ -128,6 +128,28 @@ func (e Effect) Recover(ctx context.Context) {
 		e.restore(ctx)
 	}
 }
+
+// Classes returns the classes of targets that the fault applies to, or nil if it has no single target.
+func (k Kind) Classes() []Class {
+	switch k.Target {
+	case OnProgram:
+		return []Class{Programs}
+	case OnBroker:
+		return []Class{Brokers}
+	case OnNode:
+		if k.OfProcess && k.CoordinatorEvent == "" { // a coordinator node's process has no such state
+			return []Class{Brokers}
+		}
+		return []Class{Brokers, Coordinators}
+	case OnLink:
+		return []Class{Programs, Brokers, Coordinators}
+	default:
+		return nil
+	}
+}
+
+// NeedsParams reports whether the fault has a parameter that is not optional. A schedule cannot have such a fault.
+func (k Kind) NeedsParams() bool { return len(k.Params) > 0 && !k.Params[0].Optional }
 
 // Usage returns the placeholders of the target and the parameters, as in "SIDE [SIDE] TIME [JITTER]".
 func (k Kind) Usage() string {

@@ -3,6 +3,7 @@
 // This file draws the faults that are in force: a sign on each node that has one, and a line for each faulty link.
 
 const diskOutline = 'M-5-3a5 2 0 0 0 10 0a5 2 0 0 0-10 0v6a5 2 0 0 0 10 0v-6'
+const warningOutline = 'M0-5v6m0 2v2'
 
 /**
  * For each type of fault, the words for an end that has it, and the outline of its sign. The most severe is first.
@@ -13,12 +14,16 @@ const faultLooks = {
   'failing-disk': ['disk fails', diskOutline],
   'full-disk': ['disk full', diskOutline],
   'slow-disk': ['slow disk', diskOutline],
+  isolate: ['isolated', 'M-4-4l8 8M4-4l-8 8'],
   cut: ['link cut', 'M-4-4l8 8M4-4l-8 8'],
   'one-way': ['link cut', 'M4-4l-8 8'],
   loss: ['lossy link', 'M-6 2l3-5l3 6l3-6l3 5'],
   latency: ['slow link', 'M0-5v5l4 3'],
   bandwidth: ['slow link', 'M0-5v5l4 3'],
-  intercept: ['intercepted', 'M0-5v6m0 2v2'],
+  intercept: ['intercepted', warningOutline],
+  'fail-next': ['requests fail', warningOutline],
+  'bad-certificate': ['bad certificate', warningOutline],
+  'token-endpoint': ['tokens fail', warningOutline],
 }
 
 /** Draws the sign for a type of fault. @param {number} x  @param {number} y  @param {string} type  @param {string} what */

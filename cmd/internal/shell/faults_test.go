@@ -51,7 +51,7 @@ func eventsOf(t *testing.T, c *brokertest.C, do func()) (kinds []event.Kind) {
 func TestShell_TakesEveryLineOfASchedule(t *testing.T) {
 	for _, k := range faults.OfCluster() {
 		for target, class := range map[string]faults.Class{"broker-2": faults.Brokers, "coordinator": faults.Coordinators, "coordinator-1": faults.Coordinators} {
-			if k.Weights[class] == 0 {
+			if k.NeedsParams() || !slices.Contains(k.Classes(), class) {
 				continue
 			}
 			schedule, err := explore.Parse(fmt.Sprintf("at 1s: %s %s for 2.5s", k.Name, target), explore.Kinds)
@@ -74,12 +74,21 @@ func TestShell_TakesEveryLineOfASchedule(t *testing.T) {
 	}
 }
 
-func TestTable_EverySpellingEmitsTheEventOfItsRow(t *testing.T) {
+// sampleLine returns a command that injects a fault under one of its names.
+func sampleLine(name string, k faults.Kind) string {
 	targets := map[faults.Target]string{faults.OnNode: "2", faults.OnBroker: "2", faults.OnLink: "2", faults.OnRequests: "clients 2"}
 	values := map[faults.ParamType]string{
 		faults.Time: "1ms", faults.Fraction: "1%", faults.Rate: "1MB", faults.Count: "2", faults.Partition: "orders-0", faults.API: "Produce",
 		faults.KafkaError: "NOT_ENOUGH_REPLICAS", faults.Action: "drop-request", faults.Flaw: "expired",
 	}
+	line := name + " " + targets[k.Target]
+	for _, param := range k.Params {
+		line += " " + values[param.Type]
+	}
+	return line
+}
+
+func TestTable_EverySpellingEmitsTheEventOfItsRow(t *testing.T) {
 	brokertest.Virtual(t, func(t *testing.T) {
 		c, do := startShell(t, brokersim.SASL(), brokersim.TLS())
 		for _, k := range faults.OfCluster() {
@@ -87,10 +96,7 @@ func TestTable_EverySpellingEmitsTheEventOfItsRow(t *testing.T) {
 				continue
 			}
 			for _, name := range append([]string{k.Name}, k.Aliases...) {
-				line := name + " " + targets[k.Target]
-				for _, param := range k.Params {
-					line += " " + values[param.Type]
-				}
+				line := sampleLine(name, k)
 				require.Contains(t, eventsOf(t, c, func() { do(line + " for 10ms") }), k.Event, line)
 				time.Sleep(200 * time.Millisecond)
 				require.Empty(t, c.Snapshot().Faults, line)
@@ -119,6 +125,45 @@ func TestGroups_HaveEveryClusterCommandOnce(t *testing.T) {
 		grouped = append(grouped, g.Names...)
 	}
 	require.ElementsMatch(t, all, grouped)
+}
+
+func TestViewer_HasASignForEveryFaultOfTheTable(t *testing.T) {
+	script, err := os.ReadFile("../../../page/assets/faults.js")
+	require.NoError(t, err)
+	var known []string
+	for _, look := range regexp.MustCompile(`(?m)^  '?([a-z-]+)'?: \['`).FindAllStringSubmatch(string(script), -1) {
+		known = append(known, look[1])
+	}
+	brokertest.Virtual(t, func(t *testing.T) {
+		c, do := startShell(t, brokersim.SASL(), brokersim.TLS())
+		types := []string{"paused"} // the viewer takes this one from the state of the process
+		for _, k := range faults.OfCluster() {
+			if k.Event != event.FaultInjected {
+				continue
+			}
+			before := c.Snapshot().Seq
+			do(sampleLine(k.Name, k))
+			c.Heal()
+			for e := range c.Events(t.Context(), before) {
+				if e.Kind == event.FaultInjected {
+					types = append(types, fmt.Sprint(e.Data["type"]))
+					break
+				}
+			}
+		}
+		slices.Sort(types)
+		require.ElementsMatch(t, slices.Compact(types), known, "faultLooks in faults.js needs one entry for each type")
+	})
+}
+
+func TestSecurityCommands_MayHaveAHyphen(t *testing.T) {
+	brokertest.Virtual(t, func(t *testing.T) {
+		c, do := startShell(t, brokersim.SASL())
+		do("set-password ann tulip")
+		do("end-sessions ann")
+		do("delete-user ann")
+		require.Error(t, c.DeleteUser(t.Context(), "ann"))
+	})
 }
 
 func TestViewer_ButtonsAreFaultsOfTheTable(t *testing.T) {

@@ -15,9 +15,18 @@ func securityCommands() []Command {
 	return []Command{
 		{Name: "grant", Params: "[deny] ACL", Summary: "create an ACL: grant ann read,write topic:orders", do: changeACL((*brokersim.Cluster).Grant)},
 		{Name: "revoke", Params: "[deny] ACL", Summary: "delete an ACL: revoke ann write topic:orders", do: changeACL((*brokersim.Cluster).Revoke)},
-		{Name: "setpassword", Params: "USER PASSWORD", Summary: "add a user, or change a password; open connections stay", do: setPassword},
-		{Name: "deleteuser", Params: "USER", Summary: "delete a user's passwords; open connections stay", do: deleteUser},
-		{Name: "endsessions", Params: "USER", Summary: "close the connections of a user, or of all for *", do: endSessions},
+		{
+			Name: "setpassword", Aliases: []string{"set-password"}, Params: "USER PASSWORD",
+			Summary: "add a user, or change a password; open connections stay", do: setPassword,
+		},
+		{
+			Name: "deleteuser", Aliases: []string{"delete-user"}, Params: "USER",
+			Summary: "delete a user's passwords; open connections stay", do: deleteUser,
+		},
+		{
+			Name: "endsessions", Aliases: []string{"end-sessions"}, Params: "USER",
+			Summary: "close the connections of a user, or of all for *", do: endSessions,
+		},
 	}
 }
 

@@ -16,8 +16,9 @@ type Kind struct {
 	Name string
 	// Aliases are other names that a schedule may use.
 	Aliases []string
-	// Weights says which classes of targets the kind applies to, and how often a search draws it for each. It is
-	// zero for a kind that chooses its targets itself.
+	// Classes has the classes of targets that a schedule may name. It is nil for a kind that chooses its targets itself.
+	Classes []Class
+	// Weights says how often a search draws the kind for each class. It is zero for a kind that no search draws.
 	Weights Weights
 	// Instant is true if the fault has no duration.
 	Instant bool
@@ -39,18 +40,21 @@ const (
 // Weights has a relative frequency for each Class.
 type Weights = faults.Weights
 
-// Kinds lists the faults of a user's search, which are the rows of faults.Table that have weights. A program that uses
-// Kafka correctly must survive all of them.
-var Kinds = searchedKinds()
+// Kinds lists the faults that a user's schedule may have, which are the rows of faults.Table that need no parameters.
+// A search draws those that have weights. A program that uses Kafka correctly must survive all of them.
+var Kinds = scheduleKinds()
 
-func searchedKinds() (kinds []Kind) {
+func scheduleKinds() (kinds []Kind) {
 	ofPrograms := map[string]func(*Injection) error{"crash": crash, "restart": restart, "pause": pause, "reset": reset}
 	for _, row := range faults.Table {
-		k := Kind{Name: row.Name, Aliases: row.Aliases, Weights: row.Weights, Instant: row.Instant, Inject: ofPrograms[row.Name]}
+		k := Kind{
+			Name: row.Name, Aliases: row.Aliases, Classes: row.Classes(), Weights: row.Weights,
+			Instant: row.Instant, Inject: ofPrograms[row.Name],
+		}
 		if row.Target != faults.OnProgram {
 			k.Inject = func(i *Injection) error { return i.injectRow(row) }
 		}
-		if k.Weights != (Weights{}) {
+		if !row.NeedsParams() {
 			kinds = append(kinds, k)
 		}
 	}
@@ -68,18 +72,22 @@ func classOf(target string) Class {
 	return Programs
 }
 
+func (k Kind) isDrawn() bool { return k.Weights != Weights{} }
+
+func (k Kind) appliesTo(target string) bool { return slices.Contains(k.Classes, classOf(target)) }
+
 // checkTarget returns an error if the kind does not apply to the target.
 func (k Kind) checkTarget(target string) error {
 	var allowed []string
 	for class, text := range []string{"the name of a program", `a broker ("broker-1" or "peer")`, `a coordinator node ("coordinator-1" or "coordinator")`} {
-		if k.Weights[class] > 0 {
+		if slices.Contains(k.Classes, Class(class)) {
 			allowed = append(allowed, text)
 		}
 	}
 	switch {
 	case allowed == nil && target != "":
 		return fmt.Errorf("%s chooses its target itself; remove %.40q", k.Name, target)
-	case allowed != nil && (target == "" || k.Weights[classOf(target)] == 0):
+	case allowed != nil && (target == "" || !k.appliesTo(target)):
 		return fmt.Errorf("the target of %s is %s", k.Name, strings.Join(allowed, " or "))
 	}
 	return nil

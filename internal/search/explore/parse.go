@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/internal/base/nearest"
+	"github.com/brokersim/brokersim/internal/base/textlines"
+	"github.com/brokersim/brokersim/internal/faults"
 )
 
 // maxFaults is the number of faults that a schedule may have.
@@ -23,12 +25,43 @@ const maxFaults = 1000
 // It ignores indentation, empty lines and lines that begin with # or //. Without a seed line the seed is 1. An error
 // names its line, counted from the first one that is not empty.
 func Parse(text string, kinds []Kind) (Schedule, error) {
-	s, seeded, number := Schedule{Seed: 1}, false, 0
-	for line := range strings.Lines(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff"))) {
-		number++
+	return parse(statements(text, "\n"), kinds)
+}
+
+// ParseFlag is like Parse, but a line may have several faults with semicolons between them. Parse cannot allow that,
+// because a Go test may have a semicolon in the name of a program or an effect.
+func ParseFlag(text string, kinds []Kind) (Schedule, error) {
+	return parse(statements(text, ";"), kinds)
+}
+
+// A statement is the text of a seed or a fault, with the number of its line.
+type statement struct {
+	text string
+	line int
+}
+
+// statements splits a text at line endings and at the separator. It leaves out comments, which last to the end of the line.
+func statements(text, separator string) (all []statement) {
+	text = strings.TrimSpace(textlines.Normalize(text))
+	for i, line := range strings.Split(text, "\n") {
+		for part := range strings.SplitSeq(line, separator) {
+			part = strings.TrimSpace(part)
+			if strings.HasPrefix(part, "#") || strings.HasPrefix(part, "//") {
+				break
+			}
+			if part != "" {
+				all = append(all, statement{part, i + 1})
+			}
+		}
+	}
+	return all
+}
+
+func parse(all []statement, kinds []Kind) (Schedule, error) {
+	s, seeded := Schedule{Seed: 1}, false
+	for _, st := range all {
 		var err error
-		switch words := strings.Fields(line); {
-		case len(words) == 0 || strings.HasPrefix(words[0], "#") || strings.HasPrefix(words[0], "//"):
+		switch words := strings.Fields(st.text); {
 		case words[0] == "seed" && seeded:
 			err = errors.New("the schedule has a seed already; keep one of the two lines")
 		case words[0] == "seed":
@@ -38,11 +71,11 @@ func Parse(text string, kinds []Kind) (Schedule, error) {
 			err = fmt.Errorf("a schedule can have at most %d faults", maxFaults)
 		default:
 			var f Fault
-			f, err = parseFault(line, kinds)
+			f, err = parseFault(st.text, kinds)
 			s.Faults = append(s.Faults, f)
 		}
 		if err != nil {
-			return Schedule{}, fmt.Errorf("line %d of the schedule, %.120q: %w", number, strings.TrimSpace(line), err)
+			return Schedule{}, fmt.Errorf("line %d of the schedule, %.120q: %w", st.line, st.text, err)
 		}
 	}
 	return s, nil
@@ -64,6 +97,11 @@ func parseFault(line string, kinds []Kind) (f Fault, err error) {
 	}
 	if err := f.parseTrigger(strings.Fields(trigger)); err != nil {
 		return f, err
+	}
+	if words := strings.Fields(action); len(words) > 0 {
+		if _, err := kindNamed(words[0], kinds); err != nil {
+			return f, err // what may follow depends on the kind
+		}
 	}
 	action, seed, seeded := strings.Cut(action, ",")
 	if seeded {
@@ -142,20 +180,27 @@ func kindNamed(name string, kinds []Kind) (Kind, error) {
 			names = append(names, k.Name)
 		}
 	}
+	for _, row := range faults.Table {
+		if row.NeedsParams() && (row.Name == name || slices.Contains(row.Aliases, name)) {
+			return Kind{}, fmt.Errorf("%s needs parameters, which a schedule cannot give; inject it in the code of a Go test, "+
+				`or run "brokersim %[1]s %s" against "brokersim up --control"`, row.Name, row.Usage())
+		}
+	}
 	return Kind{}, fmt.Errorf("there is no fault %.40q; the faults are %s%s", name, strings.Join(names, ", "), nearest.Hint(name, names))
 }
 
 // kindFor is kindNamed, but of several kinds with the same name it prefers the one that applies to the target.
 func kindFor(name, target string, kinds []Kind) (Kind, error) {
 	named, err := kindNamed(name, kinds)
-	if i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Name == named.Name && k.Weights[classOf(target)] > 0 }); i >= 0 {
+	if i := slices.IndexFunc(kinds, func(k Kind) bool { return k.Name == named.Name && k.appliesTo(target) }); i >= 0 {
 		return kinds[i], err
 	}
 	return named, err
 }
 
 // Select returns the kinds that have one of the names if keep is true, and otherwise the remaining ones. Each name
-// stands for one kind: "pause" for that of programs, and "freeze" for that of nodes.
+// stands for one kind: "pause" for that of programs, and "freeze" for that of nodes. It leaves out the kinds that no
+// search draws.
 func Select(kinds []Kind, names []string, keep bool) ([]Kind, error) {
 	var named []Kind
 	for _, name := range names {
@@ -163,9 +208,13 @@ func Select(kinds []Kind, names []string, keep bool) ([]Kind, error) {
 		if err != nil {
 			return nil, err
 		}
+		if keep && !k.isDrawn() {
+			return nil, fmt.Errorf("a search does not choose %s; write it into a schedule, and replay that", k.Name)
+		}
 		named = append(named, k)
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(k Kind) bool {
-		return slices.ContainsFunc(named, func(n Kind) bool { return n.Name == k.Name && n.Weights == k.Weights }) != keep
+		isNamed := slices.ContainsFunc(named, func(n Kind) bool { return n.Name == k.Name && n.Weights == k.Weights })
+		return isNamed != keep || !k.isDrawn()
 	}), nil
 }

@@ -2,6 +2,7 @@ package explore
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,8 @@ at 0s: shuffle for 2s, seed 8172`
 // testKinds has a kind that chooses its targets itself, like those of the simulation.
 var testKinds = append([]Kind{{Name: "shuffle"}}, Kinds...)
 
+var drawnKinds = slices.DeleteFunc(slices.Clone(Kinds), func(k Kind) bool { return !k.isDrawn() })
+
 func TestParse_ReadsEveryForm(t *testing.T) {
 	s, err := Parse(everyForm, testKinds)
 	require.NoError(t, err)
@@ -37,6 +40,9 @@ func TestParse_ReadsEveryForm(t *testing.T) {
 func TestParse_IgnoresHowTheTextWasSaved(t *testing.T) {
 	for name, text := range map[string]string{
 		"CRLF and BOM":    "\ufeff" + strings.ReplaceAll(everyForm, "\n", "\r\n") + "\r\n",
+		"CR":              "# a note\r" + strings.ReplaceAll(everyForm, "\n", "\r"),
+		"mixed endings":   strings.ReplaceAll(everyForm, "\n", "\r\n# a note\r") + "\n",
+		"joined files":    strings.ReplaceAll(everyForm, "\n", "\n\ufeff"),
 		"indentation":     "\n\t\t" + strings.ReplaceAll(everyForm, "\n", " \n\n\t\t") + "\n\t",
 		"comments":        "# a note: one\n" + strings.ReplaceAll(everyForm, "\n", "\n// another\n"),
 		"stray spaces":    strings.NewReplacer(":", " :  ", " for ", "\u00a0for\t").Replace(everyForm),
@@ -71,7 +77,8 @@ func TestKinds_KeepTheirOrderAndWeights(t *testing.T) {
 		all = append(all, fmt.Sprint(k.Name, k.Weights))
 	}
 	require.Equal(t, "crash[20 0 0] restart[7 0 0] pause[18 0 0] reset[10 0 0] cut[9 2 1] slow-network[2 1 1] kill[0 5 2] stop[0 3 0] "+
-		"power-off[0 3 1] wipe[0 1 0] pause[0 4 1] isolate[0 12 1] slow-disk[0 2 1] fill-disk[0 1 0]", strings.Join(all, " "))
+		"power-off[0 3 1] wipe[0 1 0] pause[0 4 1] isolate[0 12 1] slow-disk[0 2 1] fill-disk[0 1 0] "+
+		"fail-disk[0 0 0] one-way[0 0 0] fail-tokens[0 0 0]", strings.Join(all, " "))
 }
 
 func TestSelect_PauseIsForProgramsAndFreezeForNodes(t *testing.T) {
@@ -82,7 +89,7 @@ func TestSelect_PauseIsForProgramsAndFreezeForNodes(t *testing.T) {
 		require.Equal(t, want, only[0].Weights)
 		without, err := Select(Kinds, []string{name}, false)
 		require.NoError(t, err)
-		require.Len(t, without, len(Kinds)-1)
+		require.Len(t, without, len(drawnKinds)-1)
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 func parseSchedule(text string) (explore.Schedule, error) {
-	return explore.Parse(strings.ReplaceAll(text, ";", "\n"), explore.Kinds)
+	return explore.ParseFlag(text, explore.Kinds)
 }
 
 // clusterPart matches the actors and targets of a schedule that are no programs.
