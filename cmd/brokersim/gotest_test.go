@@ -22,7 +22,8 @@ func fakeGo(t *testing.T, script string) {
 	t.Setenv("PATH", dir+string(filepath.ListSeparator)+os.Getenv("PATH"))
 }
 
-const fallbackLine = "brokersim: exact replay is off, so go test runs with -tags synctests: it needs Go 1.26, and this is go1.99.0\n"
+const fallbackLine = "brokersim: exact replay is off, so go test runs with -tags synctests: it needs Go 1.26 or 1.27, and this is go1.99.0; " +
+	"unless your go.mod needs a later Go, run: GOTOOLCHAIN=go1.27.3 brokersim test ./...\n"
 
 func TestTest_PassesEverythingThrough(t *testing.T) {
 	fakeGo(t, `echo "$@"; cat; echo trouble >&2; exit 7`)

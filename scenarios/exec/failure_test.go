@@ -10,6 +10,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -122,18 +123,19 @@ func TestMistakes_GetASentenceWithTheRemedy(t *testing.T) {
 		"a goroutine of init": {"", func() {
 			reply := make(chan int)
 			toLogger <- reply
-			for _, err := os.Stat("."); err == nil; _, err = os.Stat(".") { // in real time, until that goroutine has run
+			for os.Getpid() != 0 { // in real time, until that goroutine has run
 			}
 		}, []string{"the process of the run has crashed", "start that goroutine in main"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			output := failure(t, c.schedule, func(r *brokertest.Run) {
+				var started atomic.Int32
 				r.Exec("app", func() {
-					starts++
+					started.Add(1)
 					c.main()
 				})
 				time.Sleep(15 * time.Second)
-				if c.schedule == "" || starts > 1 {
+				if c.schedule == "" || started.Load() > 1 {
 					r.Fatal("no bill")
 				}
 			})

@@ -16,7 +16,7 @@ func TestFailure_NamesASignalToTheOwnProcess(t *testing.T) {
 	output := failure(t, "", func(r *brokertest.Run) {
 		<-r.Exec("app", func() {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGTERM)
-			for _, err := os.Stat("."); err == nil; _, err = os.Stat(".") { // in real time, until the signal has arrived
+			for os.Getpid() != 0 { // in real time, until the signal has arrived
 			}
 		})
 	})
