@@ -149,7 +149,11 @@ func (p *player) runChild(request runRequest, printed *headBuffer) (o explore.Ou
 		return o, err
 	}
 	child.Stdout, child.Stderr, child.WaitDelay = printed, printed, time.Second
+	collect := exact.Relay(child, dir)
 	err = child.Run()
+	if err := collect(); err != nil {
+		p.t.Log(err)
+	}
 	switch saved, statErr := os.Stat(outcomeFile(file)); {
 	case statErr == nil && saved.Size() > 0:
 		return o, readJSON(outcomeFile(file), &o)
