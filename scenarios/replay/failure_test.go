@@ -26,7 +26,7 @@ func virtual(f func(*testing.T)) func(*testing.T) {
 func isReplay() bool { return os.Getenv("BROKERSIM_REPLAY_OUTCOMES") != "" }
 
 const (
-	repeat   = `to repeat this run: BROKERSIM_SEED=\d+ brokersim test .*-run '\^TestFailure_\w+\$' \S+/scenarios/replay\n`
+	repeat   = `to repeat this run: BROKERSIM_SEED=\d+ (GOTOOLCHAIN=go\S+ )?brokersim test .*-run '\^TestFailure_\w+\$' \S+/scenarios/replay\n`
 	wasExact = repeat + `\s*the replay was exact`
 )
 
@@ -155,7 +155,7 @@ func TestFailure_OfTheSeedVariable(t *testing.T) {
 
 	want := `for a seed that repeats a run exactly, use "brokersim test"`
 	if exact.Enabled() {
-		want = "to repeat this run: BROKERSIM_SEED=7 brokersim test"
+		want = "to repeat this run: BROKERSIM_SEED=7 GOTOOLCHAIN=go1.27.3 brokersim test"
 	}
-	require.Contains(t, runChild(t, "fail", "BROKERSIM_SEED= 7\r"), want)
+	require.Contains(t, runChild(t, "fail", "BROKERSIM_SEED= 7\r", "GOTOOLCHAIN=go1.27.3"), want)
 }

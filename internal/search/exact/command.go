@@ -2,6 +2,7 @@ package exact
 
 import (
 	"flag"
+	"os"
 	"regexp"
 	"runtime/debug"
 	"strings"
@@ -19,9 +20,13 @@ func HowToRepeat(name string) string {
 	return ""
 }
 
-// howToRepeat includes the flags that can change what the test does.
+// howToRepeat includes the version of Go and the flags that can change what the test does.
 func (test *Test) howToRepeat() string {
-	words, pkg := []string{test.seedSetting(), "brokersim", "test"}, "."
+	words, pkg := []string{test.seedSetting()}, "."
+	if toolchain := os.Getenv("GOTOOLCHAIN"); strings.HasPrefix(toolchain, "go1") {
+		words = append(words, "GOTOOLCHAIN="+toolchain)
+	}
+	words = append(words, "brokersim", "test")
 	if info, ok := debug.ReadBuildInfo(); ok {
 		for _, s := range info.Settings {
 			switch s.Key {
