@@ -60,18 +60,23 @@ modules() { find . -name go.mod -not -path '*/testdata/*' -exec dirname {} \; | 
 
 # run_steps stop|continue "ALL STEPS" [STEP...] runs the named steps, or else all of them, and prints a summary. The
 # first argument says what happens after a failed step. The caller must not be a condition (if, ||), because bash
-# would then ignore the failed commands of a step.
+# would then ignore the failed commands of a step. After --except, the names are those of the steps to leave out.
 run_steps() {
-  local on_failure=$1 all=$2 name status began summary='' passed=0 failed=0
+  local on_failure=$1 all=$2 name status began summary='' passed=0 failed=0 except='' others=()
   shift 2
+  if [ "${1:-}" = --except ]; then except=yes && shift; fi
   # shellcheck disable=SC2086 # the list is split into its names
-  [ $# -gt 0 ] || set -- $all
+  [ $# -gt 0 ] || [ -n "$except" ] || set -- $all
   for name; do
     [[ " $all " == *" $name "* ]] || {
       echo "There is no step '$name'. The steps are: $all" >&2
       return 2
     }
   done
+  if [ -n "$except" ]; then
+    for name in $all; do [[ " $* " == *" $name "* ]] || others+=("$name"); done
+    set -- "${others[@]}"
+  fi
   for name; do
     printf '\n== %s (%s)\n' "$name" "$(date +%T)"
     began=$SECONDS

@@ -10,6 +10,13 @@ permissions:
 
 jobs:
   gate:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - go: "1.26" # all steps
+          - go: "1.27"
+            steps: demo test exec
     runs-on: ubuntu-latest
     timeout-minutes: 45
     steps:
@@ -19,9 +26,9 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: ${{ matrix.go }}
           cache-dependency-path: "**/go.sum"
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.steps }}

@@ -28,4 +28,35 @@ jobs:
         with:
           distribution: temurin
           java-version: "17"
-      - run: .ci/nightly
+      - run: .ci/nightly --except toolchains explore
+
+  # This step downloads Go 1.27.
+  toolchains:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # some checks read earlier releases
+          persist-credentials: false
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          cache-dependency-path: "**/go.sum"
+      - run: .ci/nightly toolchains
+
+  # This step needs the rsyslog of Debian 12. It runs as root there, and so installs its programs itself.
+  explore:
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    container:
+      image: golang:1.26-bookworm
+      options: --init
+    env:
+      GOFLAGS: -buildvcs=false # git rejects the checkout, which belongs to another user
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: apt-get -qq update && apt-get -qq install -y python3-venv
+      - run: .ci/nightly explore
