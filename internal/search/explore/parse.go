@@ -98,12 +98,12 @@ func parseFault(line string, kinds []Kind) (f Fault, err error) {
 	if err := f.parseTrigger(strings.Fields(trigger)); err != nil {
 		return f, err
 	}
+	action, seed, seeded := strings.Cut(action, ",")
 	if words := strings.Fields(action); len(words) > 0 {
 		if _, err := kindNamed(words[0], kinds); err != nil {
 			return f, err // what may follow depends on the kind
 		}
 	}
-	action, seed, seeded := strings.Cut(action, ",")
 	if seeded {
 		if f.Seed, err = parseSeed(strings.Fields(seed)); err != nil {
 			return f, errors.New("only a seed may follow the comma; write each fault on a line of its own")
