@@ -46,7 +46,6 @@ func (n *Node) raftConfig(log hclog.Logger, notices chan<- bool) *raft.Config {
 	c.NotifyCh = notices
 	c.Logger = log
 	c.NoLegacyTelemetry = true
-	c.RestoreCommittedLogs = false // if true, more than 128 batches to replay would block the start for ever
 	c.ShutdownOnRemove = false
 	return c
 }
