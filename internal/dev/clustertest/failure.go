@@ -31,6 +31,11 @@ func FailureOf(t *testing.T, fail func()) string {
 	}
 	child, err := exact.Again(t.Context(), t.Name(), 0, failingVariable+"=1", "TMPDIR="+t.TempDir())
 	require.NoError(t, err)
+	for i, arg := range child.Args {
+		if arg == "-test.v=test2json" { // "go test -json" would take the lines that the child marks for results of the parent
+			child.Args[i] = "-test.v=true"
+		}
+	}
 	output, _ := child.CombinedOutput()
 	require.Equal(t, 1, child.ProcessState.ExitCode(), "the test should fail, and has printed:\n%s", output)
 	t.Logf("it has printed:\n%s", resultMarks.ReplaceAll(output, []byte("$1 - ")))
