@@ -182,7 +182,7 @@ func TestControlAPI_SharesTheViewersPort(t *testing.T) {
 
 	port, err := strconv.Atoi(regexp.MustCompile(`\d+$`).FindString(f.Control))
 	require.NoError(t, err)
-	door, err := live.Knock(t.Context(), port)
+	door, err := live.Knock(t.Context(), port) //nolint:staticcheck // the deprecated client must keep working
 	require.NoError(t, err)
 	_, err = door.Do(t.Context(), "resume 1")
 	require.NoError(t, err)

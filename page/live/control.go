@@ -53,6 +53,8 @@ func writeJSON(w http.ResponseWriter, v any) {
 }
 
 // A Door is a client of the control API.
+//
+// Deprecated: Use the HTTP API of "brokersim up --control" (docs/control-api.md), or the methods of [brokersim.Cluster].
 type Door struct {
 	Token   string
 	Brokers []string // the brokers' addresses, which identify the cluster
@@ -60,6 +62,8 @@ type Door struct {
 }
 
 // Knock connects to the control API of the viewer at a port of 127.0.0.1, and returns a client for it.
+//
+// Deprecated: Use the HTTP API of "brokersim up --control" (docs/control-api.md), or the methods of [brokersim.Cluster].
 func Knock(ctx context.Context, port int) (*Door, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
