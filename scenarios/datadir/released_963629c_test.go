@@ -24,13 +24,13 @@ import (
 // Release 963629c wrote these directories. They hold 20 jobs, a KIP-848 group, a share group with a config, a SCRAM
 // user, two ACLs and a znode with a digest ACL. A test in scenarios/rocketmq checks the gateway's state in them.
 func TestDirectoriesOfRelease_963629c(t *testing.T) {
-	clustertest.OnSamples(t, func(t *testing.T, sample clustertest.Sample) {
+	clustertest.OnSamples(t, "963629c", func(t *testing.T, sample clustertest.Sample) {
 		for start := range 2 { // the second start reads what this version has written
 			sample.Open(t, time.Duration(start)*time.Hour, func(t *testing.T, c *brokertest.C) {
 				root := franz.Client(t, franz.Secure(c, nil, plain.Auth{User: "root", Pass: "root-secret"}.AsMechanism()))
 				requireSampleGroups(t, c, root)
 				requireSampleRights(t, c, root)
-				requireSampleZnode(t, c)
+				requireSampleZnode(t, c, "/private")
 			}, brokersim.ZooKeeper(0))
 		}
 	})
@@ -73,14 +73,14 @@ func requireSampleRights(t *testing.T, c *brokertest.C, root *kgo.Client) {
 	require.ErrorIs(t, writer.ProduceSync(t.Context(), kgo.StringRecord("job 20")).FirstErr(), kerr.TopicAuthorizationFailed)
 }
 
-func requireSampleZnode(t *testing.T, c *brokertest.C) {
+func requireSampleZnode(t *testing.T, c *brokertest.C, path string) {
 	conn, _, err := gozk.Connect(c, c.ZooKeeperAddrs(), 4*time.Second)
 	require.NoError(t, err)
 	defer conn.Close()
-	_, _, err = conn.Get("/private")
+	_, _, err = conn.Get(path)
 	require.ErrorIs(t, err, zk.ErrNoAuth)
 	require.NoError(t, conn.AddAuth("digest", []byte("ann:ann-secret")))
-	data, _, err := conn.Get("/private")
+	data, _, err := conn.Get(path)
 	require.NoError(t, err)
 	require.Equal(t, "for ann", string(data))
 }

@@ -49,26 +49,35 @@ func SetRebooted(t *testing.T, dir string, rebooted bool) {
 	}
 }
 
-// A Sample is a copy of a data directory that release 963629c wrote in format 6.
-type Sample struct{ dir string }
+// A Sample is a copy of a data directory that a release wrote in format 6.
+type Sample struct {
+	dir     string
+	written time.Time
+}
 
-// sampleWritten is the minute in which the samples were finished.
-var sampleWritten = time.Date(2026, time.December, 27, 13, 32, 0, 0, time.UTC)
+// sampleWritten has the minute in which the samples of each release were finished.
+var sampleWritten = map[string]time.Time{
+	"963629c": time.Date(2026, time.December, 27, 13, 32, 0, 0, time.UTC),
+	"0bbd198": time.Date(2026, time.December, 29, 4, 48, 0, 0, time.UTC),
+}
 
 // OnSamples runs f for the directory of a cluster that was closed, for that of a process that was killed, and for the
 // latter after a reboot.
-func OnSamples(t *testing.T, f func(*testing.T, Sample)) {
+func OnSamples(t *testing.T, release string, f func(*testing.T, Sample)) {
+	require.Contains(t, sampleWritten, release)
 	for _, c := range []struct {
 		name, file string
 		rebooted   bool
 	}{
-		{"closed", "963629c-clean.zip", true}, {"killed", "963629c-killed.zip", false}, {"killed and rebooted", "963629c-killed.zip", true},
+		{"closed", release + "-clean.zip", true},
+		{"killed", release + "-killed.zip", false},
+		{"killed and rebooted", release + "-killed.zip", true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
 			dir := Unpack(t, c.file)
 			SetRebooted(t, dir, c.rebooted)
-			f(t, Sample{dir})
+			f(t, Sample{dir, sampleWritten[release]})
 		})
 	}
 }
@@ -78,7 +87,7 @@ func OnSamples(t *testing.T, f func(*testing.T, Sample)) {
 // password root-secret.
 func (s Sample) Open(t *testing.T, after time.Duration, f func(*testing.T, *brokertest.C), more ...brokersim.Option) {
 	brokertest.Virtual(t, func(t *testing.T) {
-		time.Sleep(time.Until(sampleWritten.Add(after)))
+		time.Sleep(time.Until(s.written.Add(after)))
 		f(t, brokertest.Start(t, append([]brokersim.Option{
 			brokersim.DataDir(s.dir), brokersim.SASL(), brokersim.User("root", "root-secret"), brokersim.ACLs(),
 			brokersim.BrokerConfig("super.users=User:root", "offsets.topic.num.partitions=3",
