@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/brokersim/brokersim/internal/base/errno"
 )
@@ -32,12 +33,33 @@ type reservations struct {
 // A reservation is guarded by the mu of its reservations.
 type reservation struct {
 	port    string
+	stopped bool           // its listener has been closed
 	mark    net.PacketConn // nil if another program has the UDP port
 	release func()         // ends holdPort; nil while a listener has the port
 }
 
 // listen listens on an address, and reserves it. Port 0 selects a free port.
+//
+// A child process has all sockets of this one between fork and exec. Outside Linux, that keeps the port of a closed
+// listener in use for a moment, so listen waits for a port that it has had before.
 func (rs *reservations) listen(host, port string) (*net.TCPListener, *reservation, error) {
+	for pause := time.Millisecond; ; pause *= 2 {
+		l, r, err := rs.tryListen(host, port)
+		if !errno.Is(err, syscall.EADDRINUSE) || !rs.hasStopped(host, port) || pause > time.Second {
+			return l, r, err
+		}
+		time.Sleep(pause)
+	}
+}
+
+func (rs *reservations) hasStopped(host, port string) bool {
+	rs.mu.Lock()
+	defer rs.mu.Unlock()
+	r := rs.byAddress[net.JoinHostPort(host, port)]
+	return r != nil && r.stopped
+}
+
+func (rs *reservations) tryListen(host, port string) (*net.TCPListener, *reservation, error) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
 	if rs.closed {
@@ -65,6 +87,11 @@ func (rs *reservations) listenLocked(host, port string, onlyUnmarked bool) (_ *n
 		r = new(reservation)
 	}
 	if onlyUnmarked { // The mark comes first, so that the port never accepts the clients of another network.
+		unclaim, err := claimPort(port)
+		if err != nil {
+			return nil, nil, err
+		}
+		defer unclaim()
 		if r.mark, err = markPort(host, port); errno.Is(err, syscall.EADDRINUSE) {
 			return nil, nil, err
 		}
@@ -84,11 +111,40 @@ func (rs *reservations) listenLocked(host, port string, onlyUnmarked bool) (_ *n
 	if r.port = portOf(l.Addr()); r.mark == nil {
 		r.mark, _ = markPort(host, r.port) // A port that the user has chosen works without its mark.
 	}
+	r.stopped = false
 	if rs.byAddress == nil {
 		rs.byAddress = map[string]*reservation{}
 	}
 	rs.byAddress[net.JoinHostPort(host, r.port)] = r
 	return l.(*net.TCPListener), r, nil
+}
+
+// ReserveForProgram reserves a port on which another process will listen, with TCP or UDP. It fails if the port is in
+// use, or if a network has marked it. On Linux, no network and no other caller chooses the port until release.
+func ReserveForProgram(host string, port int) (release func(), err error) {
+	if release, err = claimPort(strconv.Itoa(port)); err != nil {
+		return nil, err
+	}
+	if err := checkFree(host, strconv.Itoa(port)); err != nil {
+		release()
+		return nil, err
+	}
+	return release, nil
+}
+
+func checkFree(host, port string) error {
+	mark, err := markPort(host, port)
+	if errno.Is(err, syscall.EADDRINUSE) {
+		return err
+	}
+	if err == nil {
+		defer mark.Close()
+	}
+	l, err := net.Listen("tcp", net.JoinHostPort(host, port))
+	if err != nil {
+		return err
+	}
+	return closeListener(l.(*net.TCPListener))
 }
 
 // markPort opens the UDP socket for a port. It is never read, and stays on loopback if host stands for every interface.
@@ -103,7 +159,8 @@ func markPort(host, port string) (net.PacketConn, error) {
 func (rs *reservations) stopListening(l *net.TCPListener, r *reservation) {
 	rs.mu.Lock()
 	defer rs.mu.Unlock()
-	if l.Close() == nil && !rs.closed {
+	if closeListener(l) == nil && !rs.closed {
+		r.stopped = true
 		r.release = holdPort(l.Addr().(*net.TCPAddr))
 	}
 }
