@@ -28,6 +28,9 @@ The program gets these variables. The placeholders work in its arguments, in tem
   INSTANCE_DIR             {dir}        its working directory, which mirrors the current one
   SHARED_DIR               {shared}     a directory that the instances of a run share
 
+Each instance works in its own copy of your project. That is no sandbox: an absolute path in the
+program's own code still leads to the original.
+
 Exit status: 0 if the program has passed, 1 for a finding, 2 if the setup is wrong.`
 
 func exploreCommand() *cobra.Command {
@@ -96,6 +99,7 @@ func exploreCommand() *cobra.Command {
 
 	f.IntVar(&o.Instances, "instances", o.Instances, "how many instances of the program run at once")
 	f.StringVar(&o.Name, "name", o.Name, "the program's `NAME` in schedules")
+	f.StringVar(&o.Root, "root", "", "the `DIRECTORY` that each instance gets a copy of, such as .. (default: the top of the project)")
 	f.StringArrayVar(&o.Templates, "template", nil, "a `FILE` that each instance gets with its placeholders filled in; may be repeated")
 	f.StringVar(&o.Setup, "setup", "", "a shell `COMMAND` that runs in each instance's directory before its first start")
 	f.BoolVar(&o.FirstDeployment, "first-deployment", false, "start without committed offsets, in place of a service that has run before")

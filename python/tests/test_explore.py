@@ -34,6 +34,14 @@ def test_a_wrong_setup_shows_the_output_of_the_program(tmp_path: Path) -> None:
         explore("sh start.sh", input="orders", cwd=tmp_path, env={"THING": "database"})
 
 
+def test_the_root_has_the_files_above_the_directory(tmp_path: Path) -> None:
+    (tmp_path / "billing").mkdir()
+    (tmp_path / "billing/start.sh").write_text("cat ../settings; exit 3")
+    (tmp_path / "settings").write_text("the shared settings")
+    with pytest.raises(Error, match="the shared settings"):
+        explore("sh start.sh", input="orders", cwd=tmp_path / "billing", root=tmp_path)
+
+
 def test_a_flag_that_cannot_be_parsed_is_an_error() -> None:
     with pytest.raises(Error, match="--seed"):
         explore("true", input="orders", seed=-1)

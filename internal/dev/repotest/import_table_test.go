@@ -28,7 +28,7 @@ var importTable = []row{
 		ours: ". brokertest event metadata partition wire internal/sim/machine internal/search/exact " +
 			"internal/dev/clustertest internal/dev/testmain internal/sim/vfs partition/batchtest partition/record " +
 			"coordinator/znode zookeeper/jute clients/franz clients/gozk page internal/dev/privileges " +
-			"internal/rocketmq/remoting",
+			"internal/rocketmq/remoting internal/search/overlay",
 		libraries: "...",
 	},
 	{name: "internal/dev/repotest"},
@@ -38,7 +38,7 @@ var importTable = []row{
 	{name: "partition/batchtest", ours: "./...", libraries: "..."},
 	{
 		name:      "internal/search/external",
-		ours:      ". clients/franz history metadata page wire internal/search/explore",
+		ours:      ". clients/franz history metadata page wire internal/search/explore internal/search/mirror internal/sim/network",
 		libraries: "franz-go",
 	},
 	{
@@ -62,6 +62,7 @@ var importTable = []row{
 	},
 	{name: "internal/search/exact"},
 	{name: "internal/search/crashnote"},
+	{name: "internal/search/mirror", libraries: "sys"},
 	{name: "page/live", ours: ". page"},
 	{
 		name: "page",
@@ -211,5 +212,8 @@ var importableByAll = []string{
 	"internal/search/waiting",
 	"internal/base/nearest",
 	"internal/base/guard",
+	"internal/base/csp",
+	"internal/base/textlines",
+	"internal/base/wording",
 	"internal/observe/payload",
 }

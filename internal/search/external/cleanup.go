@@ -27,7 +27,7 @@ for attempt in 1 2 3 4 5; do
 	found=$(grep -lsF "$2" /proc/[0-9]*/environ)
 	for file in $found; do file=${file#/proc/}; kill -KILL "${file%/environ}"; done
 	[ -z "$found" ] && rm -rf "$1" && exit
-	chmod -R u+rwX "$1"
+	find "$1" -type d ! -perm -700 -exec chmod u+rwx {} \;
 done
 rm -rf "$1"
 `

@@ -164,7 +164,7 @@ func TestOptions_NameWhatIsWrong(t *testing.T) {
 		"use stdout, stderr, file:":                func(o *Options) { o.Outputs = []string{"invoices"} },
 		"topic that the search feeds":              func(o *Options) { o.Outputs = []string{"topic:orders"} },
 		`--only: there is no fault`:                func(o *Options) { o.Only = []string{"explode"} },
-		"--replay: line 2 of the":                  func(o *Options) { o.Replay = "seed 1; crash app" },
+		"--replay: line 1 of the":                  func(o *Options) { o.Replay = "seed 1; crash app" },
 		`put it before "--"`:                       func(o *Options) { o.Command = []string{"sh", "--replay", "seed 4; at 1s: crash app for 1s"} },
 		"among the program's arguments":            func(o *Options) { o.Command = []string{"sh", "--replay=seed 1"} },
 		"runs billing; give the --name":            func(o *Options) { o.Name, o.Replay = "billing", "when app sends Produce #2: kill peer for 1s" },

@@ -17,7 +17,7 @@
 // These parts drive one run:
 //
 //   - run.go sets it up, story.go feeds and waits, results.go reads the results, and verdict.go turns them into a finding.
-//   - instance.go starts the program again and again, directory.go makes its directory, and relay.go serves its connections.
+//   - instance.go starts the program again and again, directory.go gives it its files, and relay.go serves its connections.
 //   - groups.go gives the program's groups a position, stall.go says why a program makes no progress, and
 //     known_stalls.go recognizes the bugs of clients that cause that.
 //   - kinds.go adds signals to the faults, and timeouts.go shortens the waits that follow them.

@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -17,16 +16,18 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/brokersim/brokersim/internal/search/explore"
+	"github.com/brokersim/brokersim/internal/search/mirror"
 )
 
 // An instance is one of the program's instances in a run. Its directory and its ports outlast its processes.
 type instance struct {
 	run     *run
 	name    string
-	dir     string
+	files   *mirror.Copy
+	dir     string // the working directory in files, or a link to it
 	port    int
 	env     []string
-	fill    *strings.Replacer // of the placeholders
+	fill    filler
 	relay   *relay
 	log     tail
 	turn    chan struct{} // holds a value while a process runs, or is being removed from its groups
@@ -62,12 +63,15 @@ func (in *instance) prepare(ctx context.Context, number int) (err error) {
 	if in.port, err = r.search.ports.take(); err != nil {
 		return err
 	}
-	in.dir = filepath.Join(r.dir, strconv.Itoa(number))
-	temporary := in.dir + ".tmp"
+	own := filepath.Join(r.dir, strconv.Itoa(number))
+	if err := in.acquireFiles(ctx, own); err != nil {
+		return err
+	}
+	temporary := own + ".tmp"
 	in.env, in.fill = in.variables(in.relay, number)
 	in.env = append(in.env, "TMPDIR="+temporary, "PYTHONUNBUFFERED=1",
-		"JAVA_TOOL_OPTIONS="+strings.TrimSpace("-Djava.io.tmpdir="+temporary+" "+os.Getenv("JAVA_TOOL_OPTIONS")))
-	if err := errors.Join(os.Mkdir(temporary, 0o700), r.search.layout.create(in.dir, in.fill)); err != nil {
+		"JAVA_TOOL_OPTIONS="+strings.TrimSpace("-Djava.io.tmpdir="+temporary+" "+in.files.Relocate(os.Getenv("JAVA_TOOL_OPTIONS"))))
+	if err := errors.Join(os.Mkdir(temporary, 0o700), in.files.WriteTemplates(in.fill.Replace)); err != nil {
 		return err
 	}
 	defer in.setUp.Store(true)
@@ -85,8 +89,8 @@ func (in *instance) prepare(ctx context.Context, number int) (err error) {
 
 // variables returns the environment and the placeholders for a command that connects through the relay. No value has a
 // character with a meaning in a shell or in a configuration file, so a placeholder cannot become code.
-func (in *instance) variables(through *relay, number int) (env []string, fill *strings.Replacer) {
-	env = append(os.Environ(), "PWD="+in.dir)
+func (in *instance) variables(through *relay, number int) (env []string, fill filler) {
+	env = in.inheritedVariables()
 	var pairs []string
 	for _, v := range [][3]string{
 		{"{bootstrap}", "KAFKA_BOOTSTRAP_SERVERS", through.bootstrap()},
@@ -95,10 +99,9 @@ func (in *instance) variables(through *relay, number int) (env []string, fill *s
 		{"{dir}", "INSTANCE_DIR", in.dir},
 		{"{shared}", "SHARED_DIR", in.run.sharedDir()},
 	} {
-		// "${port}" is a variable of the program's own, and stays.
-		env, pairs = append(env, v[1]+"="+v[2]), append(pairs, "$"+v[0], "$"+v[0], v[0], v[2])
+		env, pairs = append(env, v[1]+"="+v[2]), append(pairs, replacements(v[0], v[2])...)
 	}
-	return env, strings.NewReplacer(pairs...)
+	return env, filler{in.files, strings.NewReplacer(pairs...)}
 }
 
 // connect opens the connection to a broker for one that the relay has accepted.
@@ -166,10 +169,7 @@ func (in *instance) start(ctx context.Context, link *explore.Process) *process {
 	if r.ending.Load() || ctx.Err() != nil {
 		return nil
 	}
-	args := slices.Clone(r.search.layout.args)
-	for i := range args {
-		args[i] = in.fill.Replace(args[i])
-	}
+	args := in.commandLine()
 	fmt.Fprintf(&in.log, "%s %s: a process of %s starts\n", logMark, r.clock(), in.name)
 	stdout, stderr := r.results.scanners()
 	started, err := r.search.cleanup.start(command{args, in.env, in.dir, io.MultiWriter(&in.log, stdout), io.MultiWriter(&in.log, stderr)})
@@ -215,6 +215,9 @@ func (in *instance) close() {
 	in.turn <- struct{}{}
 	if in.relay != nil {
 		in.relay.close()
+	}
+	if in.files != nil {
+		in.files.Release()
 	}
 	in.run.search.ports.release(in.port)
 }

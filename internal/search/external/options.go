@@ -3,7 +3,6 @@ package external
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -19,6 +18,7 @@ type Options struct {
 	Command   []string
 	Name      string // of the program in schedules
 	Instances int
+	Root      string   // the directory that each instance gets a copy of; "" means the top of the project
 	Templates []string // files that are copied into each instance's directory, with their placeholders filled in
 	Setup     string   // a shell command that prepares each instance's directory
 
@@ -129,7 +129,7 @@ func (o Options) outputs() (outputs, error) {
 		case text == "stderr":
 			all.stderr = true
 		case kind == "file" && name != "":
-			all.files = append(all.files, filepath.Clean(name))
+			all.files = append(all.files, strings.TrimPrefix(name, "./"))
 		case kind == "topic" && name == o.Input:
 			return all, fmt.Errorf("--out %s is the topic that the search feeds; name the one that the program writes", text)
 		case kind == "topic":

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/search/explore"
 )
 
@@ -84,7 +85,7 @@ func (s *search) count(res result) {
 // checkCoverage says what a search that has passed could not test. It returns an error if that is everything.
 func (s *search) checkCoverage() error {
 	if r := s.report; len(r.Faults) == 0 && len(r.missed) > 0 {
-		return fmt.Errorf("no fault took place in %s, so the search has tested nothing: %s", plural(r.Runs, "run"), r.missed[0])
+		return fmt.Errorf("no fault took place in %s, so the search has tested nothing: %s", wording.Plural(r.Runs, "run"), r.missed[0])
 	}
 	for bug, schedules := range s.report.knownStalls {
 		if len(schedules) == s.report.Runs {
@@ -167,7 +168,7 @@ func (s *search) finishReport(took time.Duration, err error) {
 	for _, bug := range []*knownStall{errOffsetFetchStall, errSendOffsetsStall} {
 		if schedules := r.knownStalls[bug]; len(schedules) > 0 {
 			s.warnf("in %s, %v. That is a known bug of the client, and not of the program. The first schedule was: %s",
-				plural(len(schedules), "run"), bug, oneLine(schedules[0]))
+				wording.Plural(len(schedules), "run"), bug, oneLine(schedules[0]))
 		}
 	}
 	switch {
@@ -205,15 +206,8 @@ func (s *search) exercised(took time.Duration) string {
 	if s.replay == nil {
 		where = fmt.Sprintf(" at %d of the %d kinds of request that it sends", len(s.hit), len(r.Requests))
 	}
-	return fmt.Sprintf("%s passed %s in %v, with faults (%s)%s; %s, expected %s in %v", s.Name, plural(r.Runs, "run"), took.Round(time.Second),
-		cmp.Or(strings.Join(faults, ", "), "none"), where, plural(r.Records, "record"), strings.ReplaceAll(s.Expect, "-", " "), s.outputs)
-}
-
-func plural(n int, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
+	return fmt.Sprintf("%s passed %s in %v, with faults (%s)%s; %s, expected %s in %v", s.Name, wording.Plural(r.Runs, "run"), took.Round(time.Second),
+		cmp.Or(strings.Join(faults, ", "), "none"), where, wording.Plural(r.Records, "record"), strings.ReplaceAll(s.Expect, "-", " "), s.outputs)
 }
 
 // orEmpty keeps JSON from having null in place of a list.

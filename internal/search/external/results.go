@@ -142,10 +142,7 @@ func (r *run) checkOtherInstances(ctx context.Context, missing []Record) error {
 func (r *run) resultFiles() (paths []string) {
 	seen := map[string]bool{}
 	for _, in := range r.instances {
-		for _, name := range r.search.outputs.files {
-			if name = in.fill.Replace(name); !filepath.IsAbs(name) {
-				name = filepath.Join(in.dir, name)
-			}
+		for _, name := range in.resultPaths() {
 			path, _ := filepath.EvalSymlinks(name)
 			switch info, err := os.Stat(path); {
 			case err != nil || seen[path]:

@@ -16,8 +16,14 @@ func TestCheck_TellsALossFromAResultInAnotherInstancesDirectory(t *testing.T) {
 	require.NoError(t, err)
 	defer cleanup.close()
 	r := &run{search: &search{Options: Options{Check: "cat results"}, cleanup: cleanup}, prefix: testPrefix, checkRelay: &relay{}}
+	t.Chdir(t.TempDir())
+	r.search.Command = []string{"sh"}
+	require.NoError(t, r.search.openMirror(t.Context()))
+	defer r.search.mirror.Close()
 	for _, name := range []string{"app-1", "app-2", "app-3"} {
-		r.instances = append(r.instances, &instance{run: r, name: name, dir: t.TempDir()})
+		in := &instance{run: r, name: name}
+		require.NoError(t, in.acquireFiles(t.Context(), filepath.Join(cleanup.dir, name)))
+		r.instances = append(r.instances, in)
 	}
 	write := func(instance int, content string) {
 		require.NoError(t, os.WriteFile(filepath.Join(r.instances[instance-1].dir, "results"), []byte(content+"\n"), 0o666))

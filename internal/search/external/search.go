@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/brokersim/brokersim/internal/search/explore"
+	"github.com/brokersim/brokersim/internal/search/mirror"
 )
 
 // How often a search repeats a run.
@@ -27,7 +28,7 @@ type search struct {
 	outputs outputs
 	kinds   []explore.Kind
 	replay  *explore.Schedule // nil unless the search only repeats a schedule
-	layout  *layout
+	mirror  *mirror.Mirror
 	cleanup *cleanup
 	ports   portPool
 
@@ -76,9 +77,6 @@ func (s *search) prepare() (err error) {
 	if s.replay, err = s.replaySchedule(); err != nil {
 		return err
 	}
-	if s.layout, err = newLayout(&s.Options, s.outputs.files); err != nil {
-		return err
-	}
 	s.cleanup, err = startCleanup()
 	return err
 }
@@ -88,6 +86,10 @@ func (s *search) sayf(format string, args ...any) {
 }
 
 func (s *search) run(ctx context.Context) error {
+	if err := s.openMirror(ctx); err != nil {
+		return err
+	}
+	defer s.mirror.Close()
 	if err := s.runBaseline(ctx); err != nil {
 		return err
 	}
@@ -123,29 +125,15 @@ func (s *search) run(ctx context.Context) error {
 	return s.checkCoverage()
 }
 
-// warnOfLinks names everything through which a run can change the user's files. Linked directories are usual, such as
-// .venv, so they are no warning of the report.
-func (s *search) warnOfLinks() {
-	const format = "these %s are not copied, so all runs share them, and a write changes your original: %s"
-	if dirs := slices.DeleteFunc(slices.Clone(s.layout.linkedDirs), func(name string) bool { return name == ".git" }); len(dirs) > 0 {
-		s.sayf(format, "directories", strings.Join(dirs, ", "))
-	}
-	if files := strings.Join(s.layout.linkedFiles, ", "); files != "" {
-		s.sayf(format, "files", files)
-		s.warnf(format, "files", files)
-	}
-}
-
 // runBaseline runs the program without faults, and derives from its cost how many runs fit side by side.
 func (s *search) runBaseline(ctx context.Context) error {
-	s.warnOfLinks()
 	s.sayf("running %s without faults", s.Name)
 	for attempt := 1; ; attempt++ {
 		self, children := ownCPU()
 		s.baseline = s.play(ctx, explore.Schedule{Seed: s.Seed}, nil, s.RealTimeouts)
 		switch {
 		case s.baseline.err != nil:
-			return s.setupError(ctx, s.baseline)
+			return s.withMirrorHint(s.setupError(ctx, s.baseline))
 		case s.baseline.knownStall != nil && attempt == baselineRuns:
 			return fmt.Errorf("in each run without faults, %w", s.baseline.knownStall)
 		case s.baseline.knownStall != nil:
@@ -154,7 +142,7 @@ func (s *search) runBaseline(ctx context.Context) error {
 		selfAfter, childrenAfter := ownCPU()
 		c, length := s.baseline.profile.cost, s.baseline.outcome.Length
 		c.cpu = max(c.cpu, childrenAfter-children) + selfAfter - self
-		s.pool.size = cmp.Or(s.Parallel, parallelism(c, length, runtime.GOMAXPROCS(0), availableMemory()))
+		s.pool.size = cmp.Or(s.Parallel, min(s.runsWithRoom(), parallelism(c, length, runtime.GOMAXPROCS(0), availableMemory())))
 		s.pool.spacing = min(c.cpu/time.Duration(runtime.GOMAXPROCS(0)), length/time.Duration(s.pool.size))
 		s.report.Parallel, s.report.Requests = s.pool.size, requestsIn(s.baseline.outcome.Survey)
 		s.sayf("that took %.1f s, and %.1f s of CPU time", length.Seconds(), c.cpu.Seconds())

@@ -1,0 +1,9 @@
+//go:build !unix
+
+package mirror
+
+// The search does not run on these systems, so the package only has to compile.
+
+const nonBlocking = 0
+
+func stampOf(string) stamp { return stamp{} }
