@@ -19,6 +19,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/brokersim/brokersim/cmd/brokersim/internal/admin"
@@ -26,6 +27,11 @@ import (
 )
 
 func main() {
+	if slices.Contains(os.Args[1:], "explore") { // its faults leave orphans
+		if status, ran := runAsInit(); ran {
+			os.Exit(status)
+		}
+	}
 	os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
