@@ -31,8 +31,13 @@ def own_target() -> str:
 
 
 def build_binary(repository: Path, target: str, binary: Path) -> None:
-    if not (repository / "go.mod").exists() or not shutil.which("go"):
-        raise SystemExit("Building brokersim needs Go and a clone of the repository; or set BROKERSIM_BINARY.")
+    if not (repository / "go.mod").exists():
+        raise SystemExit(
+            "The Go sources of brokersim are missing, as they are in a source distribution. In a clone of the "
+            'repository, run "python -m build --wheel python" or "pip install ./python"; or set BROKERSIM_BINARY.'
+        )
+    if not shutil.which("go"):
+        raise SystemExit("Building brokersim needs Go; install it, or set BROKERSIM_BINARY.")
     system, architecture = target.split("/")
     subprocess.run(
         ["go", "build", "-trimpath", "-ldflags=-s -w", "-o", str(binary), "./cmd/brokersim"],
