@@ -51,6 +51,9 @@ func expectedOfRaft(msg string, args []any) bool {
 		if err, ok := arg.(error); ok && errors.Is(err, raft.ErrLogNotFound) {
 			return true // A snapshot has replaced the entry, or the follower does not have it yet.
 		}
+		if err, ok := arg.(error); ok && errors.Is(err, raft.ErrNothingNewToSnapshot) {
+			return true // The node has applied no entry yet.
+		}
 	}
 	return slices.ContainsFunc(expectedMessages, func(prefix string) bool { return strings.HasPrefix(msg, prefix) })
 }

@@ -21,6 +21,7 @@ func TestRaftLogger_ElectionsAreNotWarnings(t *testing.T) {
 	l.Warn("rejecting pre-vote request since our last term is greater", "candidate", "coordinator-1")
 	l.Warn("heartbeat timeout reached, starting election")
 	l.Error("failed to get log", "error", raft.ErrLogNotFound)
+	l.Error("failed to take snapshot", "error", raft.ErrNothingNewToSnapshot)
 	require.Empty(t, output.String())
 
 	l.Error("failed to get log", "error", io.ErrUnexpectedEOF)
