@@ -155,7 +155,7 @@ func fillJoinResponse(resp *kmsg.JoinGroupResponse, version int16, r consumergro
 	resp.Members = []kmsg.JoinGroupResponseMember{}
 	for _, m := range r.Members {
 		x := kmsg.NewJoinGroupResponseMember()
-		x.MemberID, x.InstanceID, x.ProtocolMetadata = m.ID, nilIfEmpty(m.Instance), []byte(m.Metadata)
+		x.MemberID, x.InstanceID, x.ProtocolMetadata = m.ID, heartbeat.NilIfEmpty(m.Instance), []byte(m.Metadata)
 		resp.Members = append(resp.Members, x)
 	}
 }
@@ -220,7 +220,7 @@ func (rr relayedRequest) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int6
 			break
 		}
 		m := kmsg.NewLeaveGroupResponseMember()
-		m.MemberID, m.InstanceID, m.ErrorCode = r.MemberID, nilIfEmpty(r.Instance), wire.Code(r.Err)
+		m.MemberID, m.InstanceID, m.ErrorCode = r.MemberID, heartbeat.NilIfEmpty(r.Instance), wire.Code(r.Err)
 		resp.Members = append(resp.Members, m)
 	}
 	return resp, a.Offset
@@ -228,17 +228,10 @@ func (rr relayedRequest) leave(req *kmsg.LeaveGroupRequest) (kmsg.Response, int6
 
 func fromMillis(ms int32) time.Duration { return time.Duration(ms) * time.Millisecond }
 
-// orEmpty returns the value of a nullable string, or "" for null; nilIfEmpty does the reverse.
+// orEmpty returns the value of a nullable string, or "" for null.
 func orEmpty(s *string) string {
 	if s == nil {
 		return ""
 	}
 	return *s
-}
-
-func nilIfEmpty(s string) *string {
-	if s == "" {
-		return nil
-	}
-	return &s
 }

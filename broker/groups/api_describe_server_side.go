@@ -110,7 +110,7 @@ func (l *repeatLimit) count(id string) error {
 
 func describeConsumer(m *consumergroup.Member) kmsg.ConsumerGroupDescribeResponseGroupMember {
 	s, a := m.ServerSide, kmsg.NewConsumerGroupDescribeResponseGroupMember()
-	a.MemberID, a.InstanceID, a.RackID, a.MemberEpoch = m.ID, nilIfEmpty(m.Instance), nilIfEmpty(s.Rack), s.Epoch
+	a.MemberID, a.InstanceID, a.RackID, a.MemberEpoch = m.ID, heartbeat.NilIfEmpty(m.Instance), heartbeat.NilIfEmpty(s.Rack), s.Epoch
 	a.ClientID, a.ClientHost, a.SubscribedTopics, a.SubscribedTopicRegex = m.ClientID, m.ClientHost, slices.Clip(s.Topics), new(s.Regex)
 	a.Assignment, a.TargetAssignment = describeAssignment(s.Owned()), describeAssignment(s.Target)
 	if a.MemberType = 0; len(m.Protocols) == 0 { // 0 is a classic member
@@ -121,7 +121,7 @@ func describeConsumer(m *consumergroup.Member) kmsg.ConsumerGroupDescribeRespons
 
 func describeShareMember(m *consumergroup.Member) kmsg.ShareGroupDescribeResponseGroupMember {
 	s, a := m.ServerSide, kmsg.NewShareGroupDescribeResponseGroupMember()
-	a.MemberID, a.RackID, a.MemberEpoch = m.ID, nilIfEmpty(s.Rack), s.Epoch
+	a.MemberID, a.RackID, a.MemberEpoch = m.ID, heartbeat.NilIfEmpty(s.Rack), s.Epoch
 	a.ClientID, a.ClientHost, a.SubscribedTopicNames = m.ClientID, m.ClientHost, slices.Clip(s.Topics)
 	for _, t := range describeAssignment(s.Assigned).TopicPartitions {
 		a.Assignment.TopicPartitions = append(a.Assignment.TopicPartitions, kmsg.ShareGroupDescribeResponseGroupMemberAssignmentTopicPartition(t))
@@ -134,11 +134,4 @@ func describeAssignment(partitions []consumergroup.Partition) (a kmsg.Assignment
 		a.TopicPartitions = append(a.TopicPartitions, kmsg.AssignmentTopicPartition{TopicID: topic[0].Topic, Topic: topic[0].Name, Partitions: heartbeat.Numbers(topic)})
 	}
 	return a
-}
-
-func nilIfEmpty(s string) *string {
-	if s == "" {
-		return nil
-	}
-	return &s
 }

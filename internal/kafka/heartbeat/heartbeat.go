@@ -173,3 +173,11 @@ func Result(resp kmsg.Response) (code *int16, message **string) {
 	consumer := resp.(*kmsg.ConsumerGroupHeartbeatResponse)
 	return &consumer.ErrorCode, &consumer.ErrorMessage
 }
+
+// NilIfEmpty returns the value of a nullable string field, which is null in place of an empty string.
+func NilIfEmpty(s string) *string {
+	if s == "" {
+		return nil
+	}
+	return &s
+}
