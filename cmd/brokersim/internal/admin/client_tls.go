@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"bytes"
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
@@ -70,13 +69,13 @@ func (f *clientFile) pem(store string, keys ...string) (all []byte, first string
 		text := []byte(pemBoundary.ReplaceAllString(value, "\n$0\n")) // a properties file has joined the lines
 		if strings.HasSuffix(key, "location") {
 			var err error
-			if text, err = properties.ReadFile(value); err != nil {
+			if text, err = properties.ReadText(value); err != nil {
 				f.fail(key, "%w", err)
 			} else if !pemBoundary.Match(text) {
 				f.fail(key, "JKS and PKCS12 are not supported; convert the %s to PEM, and set ssl.%s.type=PEM", store, store)
 			}
 		}
-		all = append(append(all, bytes.TrimPrefix(text, []byte("\ufeff"))...), '\n')
+		all = append(append(all, text...), '\n')
 	}
 	return all, first
 }
