@@ -61,6 +61,7 @@ type call struct {
 
 	// Set by connect.
 	options []kgo.Opt
+	dialer  *checkingDialer
 	client  *kgo.Client
 	admin   *kadm.Client
 	meta    kadm.Metadata
@@ -115,6 +116,7 @@ func (c *call) run(do func(*call) error) error {
 	err := do(c)
 	if c.client != nil {
 		c.client.Close()
+		c.dialer.Close()
 	}
 	switch {
 	case err == nil, errors.As(err, new(usageError)):
@@ -142,30 +144,13 @@ func (c *call) restartTimeout() {
 
 func (c *call) flagSet(flag string) bool { return c.cmd.Flags().Changed(flag) }
 
-// retryDelay is the time before a request is repeated.
-const retryDelay = 50 * time.Millisecond
-
-// pollUntil calls done repeatedly until it returns true or an error, or until the call times out.
-func (c *call) pollUntil(done func() (bool, error)) error {
-	for {
-		if ok, err := done(); ok || err != nil {
-			return err
-		}
-		if err := sleep(c.ctx, retryDelay); err != nil {
-			return err
-		}
-	}
-}
-
 // requestError wraps the error of a request, or returns nil if err is nil. It prefers the broker's error message,
 // which is more specific than the standard description of the error code.
 func requestError(what string, err error, message string) error {
 	if err == nil {
 		return nil
 	}
-	if shards, ok := errors.AsType[*kadm.ShardErrors](err); ok && len(shards.Errs) > 0 {
-		err = shards.Errs[0].Err
-	}
+	err = firstShardError(err)
 	if code, ok := errors.AsType[*kerr.Error](err); ok && message != "" {
 		return fmt.Errorf("%s: %s (%s)", what, message, code.Message)
 	}

@@ -98,19 +98,28 @@ func configChanges(set, unset []string) (changes []kadm.AlterConfig, _ error) {
 	return changes, nil
 }
 
-// configs returns the effective configs of a resource. For the cluster, it returns those of the first broker.
-func (c *call) configs(r resource) (map[string]kadm.Config, error) {
-	var described kadm.ResourceConfigs
-	var err error
+// describeConfigs asks for the configs of a resource. For the cluster, it asks the first broker that is reachable.
+func (c *call) describeConfigs(r resource) (described kadm.ResourceConfigs, err error) {
 	switch {
 	case r.group != "":
-		described, err = c.describeGroupConfigs(r.group)
+		return c.describeGroupConfigs(r.group)
 	case r.topic != "":
-		described, err = c.admin.DescribeTopicConfigs(c.ctx, r.topic)
-	default:
-		ids := slices.Concat(r.broker, c.meta.Brokers.NodeIDs())
-		described, err = c.admin.DescribeBrokerConfigs(c.ctx, ids[:min(1, len(ids))]...)
+		return c.admin.DescribeTopicConfigs(c.ctx, r.topic)
+	case r.broker != nil || len(c.meta.Brokers) == 0:
+		return c.admin.DescribeBrokerConfigs(c.ctx, r.broker...)
 	}
+	for _, id := range c.meta.Brokers.NodeIDs() {
+		described, err = c.admin.DescribeBrokerConfigs(c.ctx, id)
+		if !isUnreachable(firstShardError(err)) {
+			break
+		}
+	}
+	return described, err
+}
+
+// configs returns the effective configs of a resource.
+func (c *call) configs(r resource) (map[string]kadm.Config, error) {
+	described, err := c.describeConfigs(r)
 	all := map[string]kadm.Config{}
 	for _, d := range described {
 		err = cmp.Or(err, d.Err)

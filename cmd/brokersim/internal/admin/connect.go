@@ -103,16 +103,17 @@ func (c *call) connect(i accessMode) error {
 	} else if c.Dial != nil {
 		dial = c.Dial
 	}
-	dial = franz.Secure(dialer{seeds, dial}, c.settings.tls).Dial
+	secured := franz.Secure(dialer{seeds, dial}, c.settings.tls)
+	dial = func(ctx context.Context, network, addr string) (net.Conn, error) {
+		if err := c.checkLoopback(i, addr); err != nil { // a broker may join later
+			return nil, err
+		}
+		return secured.Dial(ctx, network, addr)
+	}
 	c.options = []kgo.Opt{
-		kgo.SASL(c.settings.mechanisms...),
-		kgo.ClientID(cmp.Or(c.settings.clientID, "brokersim")), kgo.DisableClientMetrics(), kgo.MetadataMinAge(50 * time.Millisecond), kgo.WithHooks(&c.throttle),
-		kgo.Dialer(func(ctx context.Context, network, addr string) (net.Conn, error) {
-			if err := c.checkLoopback(i, addr); err != nil { // a broker may join later
-				return nil, err
-			}
-			return dial(ctx, network, addr)
-		}),
+		kgo.Dialer(dial), kgo.SASL(c.settings.mechanisms...), kgo.ClientID(c.clientID()), kgo.DisableClientMetrics(),
+		kgo.MetadataMinAge(retryDelay), kgo.WithHooks(&c.throttle),
+		kgo.RetryBackoffFn(backoff), kgo.RequestRetries(60), // enough for the 30 seconds after which the client gives up
 	}
 	seed, brokers, err := c.probe(seeds)
 	if err != nil {
@@ -123,7 +124,8 @@ func (c *call) connect(i accessMode) error {
 			return fmt.Errorf("%s advertises broker %d elsewhere: %w", seed, b.NodeID, err)
 		}
 	}
-	c.options = append(c.options, kgo.SeedBrokers(seed))
+	c.dialer = c.newCheckingDialer(seed, dial)
+	c.options = append(c.options, kgo.SeedBrokers(seed), kgo.Dialer(c.dialer.Dial))
 	if c.client, err = c.newClient(); err != nil {
 		return err
 	}
@@ -131,8 +133,17 @@ func (c *call) connect(i accessMode) error {
 	return c.refresh()
 }
 
-func (c *call) refresh() (err error) {
-	c.meta, err = c.admin.Metadata(c.ctx)
+func (c *call) clientID() string { return cmp.Or(c.settings.clientID, "brokersim") }
+
+// refresh fetches the metadata. The client gives up if it happens to choose a dead broker twice, so refresh asks again.
+func (c *call) refresh() error {
+	err := c.pollUntil(func() (_ bool, err error) {
+		c.meta, err = c.admin.Metadata(c.ctx)
+		if isUnreachable(err) {
+			return false, nil
+		}
+		return true, err
+	})
 	return requestError("fetch metadata", err, "")
 }
 

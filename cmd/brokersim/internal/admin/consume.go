@@ -106,13 +106,13 @@ func (con *consumer) source(c *call, spans map[partition]span) ([]kgo.Opt, error
 	if con.group == "" {
 		return []kgo.Opt{kgo.ConsumePartitions(from)}, nil
 	}
-	committed, err := c.admin.FetchOffsets(c.ctx, con.group)
+	committed, err := c.committedOffsets(con.group)
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
-		return nil, requestError("fetch the group's offsets", err, "")
+		return nil, err
 	}
 	for p, s := range spans {
-		if o, ok := committed.Lookup(p.Topic, p.Partition); ok && o.At >= 0 {
-			spans[p] = span{s.start, max(o.At, s.start), s.end}
+		if at, ok := committed[p]; ok {
+			spans[p] = span{s.start, max(at, s.start), s.end}
 		}
 	}
 	return []kgo.Opt{

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // deliveries tracks the records that "produce" has given to its client. It is safe for concurrent use.
@@ -78,7 +80,7 @@ func (d *deliveries) watch(ctx context.Context, timeout time.Duration, t *thrott
 		if left <= 0 && line > 0 {
 			return fmt.Errorf("line %d is not acknowledged: %w", line, context.DeadlineExceeded)
 		}
-		if err := sleep(ctx, left); err != nil {
+		if err := clock.Sleep(ctx, left); err != nil {
 			return err
 		}
 	}

@@ -2,11 +2,13 @@ package admin
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 )
 
 func (e Env) group() *cobra.Command {
@@ -16,11 +18,19 @@ func (e Env) group() *cobra.Command {
 		e.subcommand("delete GROUP", "Delete a group without members, and its offsets", 1, 1, deleteGroup))
 }
 
+// groups connects, and lists the groups. If the argument names a group, the response of its group coordinator is enough.
 func (c *call) groups(i accessMode) (kadm.ListedGroups, error) {
 	if err := c.connect(i); err != nil {
 		return nil, err
 	}
-	groups, err := c.admin.ListGroups(c.ctx)
+	var groups kadm.ListedGroups
+	err := c.retry(func() (err error) {
+		groups, err = c.admin.ListGroups(c.ctx)
+		if len(c.args) == 1 && slices.Contains(groups.Groups(), c.args[0]) {
+			return nil
+		}
+		return err
+	})
 	return groups, requestError("list groups", err, "")
 }
 
@@ -51,20 +61,33 @@ func (c *call) openGroup(i accessMode) (g describedGroup, committed offsets, _ e
 	if groups[c.args[0]].ProtocolType == shareKind {
 		return c.openShareGroupAsGroup(i)
 	}
-	if g, err = c.describeConsumers(c.args[0]); err != nil {
+	err = c.retry(func() (err error) {
+		g, err = c.describeConsumers(c.args[0])
+		return err
+	})
+	if err != nil {
 		return g, nil, requestError("describe the group", err, "")
 	}
 	if i == readWrite && len(g.members) > 0 {
 		return g, nil, errHasMembers(g.name)
 	}
-	fetched, err := c.admin.FetchOffsets(c.ctx, g.name)
-	committed = offsets{}
+	committed, err = c.committedOffsets(g.name)
+	return g, committed, err
+}
+
+func (c *call) committedOffsets(group string) (offsets, error) {
+	var fetched kadm.OffsetResponses
+	err := c.retry(func() (err error) {
+		fetched, err = c.admin.FetchOffsets(c.ctx, group)
+		return cmp.Or(err, fetched.Error())
+	})
+	committed := offsets{}
 	fetched.Each(func(o kadm.OffsetResponse) {
 		if o.At >= 0 {
 			committed[partition{Topic: o.Topic, Partition: o.Partition}] = o.At
 		}
 	})
-	return g, committed, requestError("fetch the group's offsets", cmp.Or(err, fetched.Error()), "")
+	return committed, requestError("fetch the group's offsets", err, "")
 }
 
 func errHasMembers(group string) error {
@@ -119,7 +142,12 @@ func deleteGroup(c *call) error {
 	if err != nil {
 		return err
 	}
-	if r, err := c.admin.DeleteGroup(c.ctx, g.name); err != nil {
+	var r kadm.DeleteGroupResponse
+	err = c.retry(func() (err error) {
+		r, err = c.admin.DeleteGroup(c.ctx, g.name)
+		return err
+	})
+	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) { // an earlier attempt may have deleted it
 		return requestError("delete the group", err, r.ErrMessage)
 	}
 	t := newTable("group", "result")

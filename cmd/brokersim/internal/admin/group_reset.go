@@ -87,9 +87,10 @@ func (r *reset) run(c *call) error {
 		return c.print(t, t.String()+"a dry run: nothing has changed\n")
 	}
 	if g.kind == shareKind {
-		err = c.resetShareGroup(g.name, next)
+		err = c.retry(func() error { return c.resetShareGroup(g.name, next) })
 	} else {
-		err = requestError("commit the offsets", c.admin.CommitAllOffsets(c.ctx, g.name, next), "")
+		err = c.retry(func() error { return c.admin.CommitAllOffsets(c.ctx, g.name, next) })
+		err = requestError("commit the offsets", err, "")
 	}
 	if err != nil {
 		return err

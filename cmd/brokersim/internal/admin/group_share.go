@@ -13,7 +13,15 @@ import (
 const shareKind = "share"
 
 // openShareGroup returns a share group, and its start offsets and lags where they are known.
-func (c *call) openShareGroup(name string) (g kadm.DescribedShareGroup, starts, lags offsets, _ error) {
+func (c *call) openShareGroup(name string) (g kadm.DescribedShareGroup, starts, lags offsets, err error) {
+	err = c.retry(func() (err error) {
+		g, starts, lags, err = c.readShareGroup(name)
+		return err
+	})
+	return g, starts, lags, err
+}
+
+func (c *call) readShareGroup(name string) (g kadm.DescribedShareGroup, starts, lags offsets, _ error) {
 	described, err := c.admin.DescribeShareGroups(c.ctx, name)
 	g = described[name]
 	if err = cmp.Or(err, g.Err); err != nil {

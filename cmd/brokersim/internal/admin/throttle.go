@@ -1,13 +1,14 @@
 package admin
 
 import (
-	"context"
 	"errors"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/brokersim/brokersim/internal/base/clock"
 )
 
 // A throttle records until when a quota holds back the clients of a call. That time does not count towards
@@ -43,7 +44,7 @@ func (c *call) withinQuota(request func() error) error {
 	for {
 		if left := c.throttle.left(); left > 0 {
 			c.progress.setMessage("throttled by a quota")
-			if err := sleep(c.cmd.Context(), left); err != nil {
+			if err := clock.Sleep(c.cmd.Context(), left); err != nil {
 				return err
 			}
 			c.progress.setMessage(waitingForCluster)
@@ -52,17 +53,8 @@ func (c *call) withinQuota(request func() error) error {
 		if err := request(); !errors.Is(err, kerr.ThrottlingQuotaExceeded) {
 			return err
 		}
-		if err := sleep(c.ctx, retryDelay); err != nil {
+		if err := clock.Sleep(c.ctx, retryDelay); err != nil {
 			return err
 		}
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	select {
-	case <-time.After(d):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
 	}
 }

@@ -36,6 +36,7 @@ func (e Env) topicCreate() *cobra.Command {
 			return err
 		}
 		t := newTable("topic", "partitions", "replicas", "result")
+		var last kadm.CreateTopicResponse // A broker that knows the last topic knows all.
 		for _, name := range c.args {
 			var r kadm.CreateTopicResponse
 			err := c.withinQuota(func() (err error) {
@@ -51,7 +52,11 @@ func (e Env) topicCreate() *cobra.Command {
 				return c.showPartial(t, requestError(fmt.Sprintf("create %.80q", name), err, r.ErrMessage))
 			default:
 				t.add(name, r.NumPartitions, r.ReplicationFactor, "created")
+				last = r
 			}
+		}
+		if last.NumPartitions > 0 {
+			c.awaitPartitionCount(last.Topic, last.NumPartitions)
 		}
 		return c.show(t)
 	})
@@ -149,6 +154,7 @@ func (e Env) topicAlter() *cobra.Command {
 			if err != nil {
 				return c.showPartial(t, requestError("add partitions to "+name, err, r[name].ErrMessage))
 			}
+			c.awaitPartitionCount(name, partitions)
 			t.add(name, "partitions", partitions)
 		}
 		return c.show(t)
@@ -173,6 +179,7 @@ func (e Env) topicDelete() *cobra.Command {
 			return err
 		}
 		t := newTable("topic", "result")
+		last := ""
 		for _, name := range c.args {
 			if !c.meta.Topics.Has(name) {
 				t.add(name, "absent")
@@ -187,6 +194,10 @@ func (e Env) topicDelete() *cobra.Command {
 				return c.showPartial(t, requestError("delete "+name, err, r.ErrMessage))
 			}
 			t.add(name, "deleted")
+			last = name
+		}
+		if last != "" {
+			c.awaitPartitionCount(last, 0)
 		}
 		return c.show(t)
 	})
