@@ -88,3 +88,19 @@ func TestLinesOfAGroupShareTheNames(t *testing.T) {
 	require.Less(t, (liveBytes()-before)/changes/members, 12, "bytes for each name in a line")
 	runtime.KeepAlive(r)
 }
+
+// While a viewer is open, steady traffic adds ten such lines a second. Their patches consist of many small maps.
+func TestLinesOfTraffic_StayWithinTheDocumentedMemory(t *testing.T) {
+	const lines, documented = 2000, 100 << 20
+	run := New("steady traffic").begin(emptyState())
+	before := liveBytes()
+	for i := range int64(lines) {
+		patch := tree{"producers": nest(i, "shop", "acked"), "consumers": nest(i, "ann", "at", "orders-0")}
+		for broker := range 3 {
+			setAt(patch, tree{"leo": i, "hw": i}, "parts", "orders-0", "logs", key(broker))
+		}
+		run.append(line{Set: patch, Batches: make(batchViews, 1)})
+	}
+	used := liveBytes() - before
+	require.Less(t, used/run.weight*maxLines, documented, "the bytes of a run that is full")
+}

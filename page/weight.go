@@ -7,6 +7,8 @@ const (
 
 	plainBytes   = 2048 // a plain line has at most this many
 	bytesPerLine = 64   // each further such number counts as a line, so that the large lines of a run take a few MB
+
+	treesPerLine = 3 // so many trees count as a line, because even a map with one entry takes over 300 bytes
 )
 
 // weigh estimates how much memory a line takes, in units of a plain line.
@@ -17,7 +19,17 @@ func (l *line) weigh() int {
 			bytes += sizeOf(change)
 		}
 	}
-	return 1 + len(l.Batches) + len(child(l.Set, "parts"))/2 + max(0, bytes-plainBytes)/bytesPerLine
+	return 1 + len(l.Batches) + countTrees(l.Set)/treesPerLine + max(0, bytes-plainBytes)/bytesPerLine
+}
+
+// countTrees returns the number of trees inside a patch.
+func countTrees(patch tree) (count int) {
+	for _, v := range patch {
+		if below, ok := v.(tree); ok {
+			count += 1 + countTrees(below)
+		}
+	}
+	return count
 }
 
 // sizeOf estimates the bytes of a part of a patch.

@@ -73,7 +73,7 @@ extraArgs: [] # further flags of `brokersim up`, such as --strict
 
 clusterDomain: cluster.local
 
-# If you set limits.memory, Go's garbage collector gets the same limit.
+# If you set limits.memory, Go's garbage collector gets the same limit. With --page in extraArgs, add 256Mi for the viewer.
 resources:
   requests:
     cpu: 100m
