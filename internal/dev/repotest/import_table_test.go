@@ -20,7 +20,6 @@ var importTable = []row{
 		libraries: "franz-go zk",
 	},
 	{name: "docs"},
-	{name: "internal/search/overlay/..."},
 	{name: "internal/dev/apistub"},
 	{name: "internal/base/fold"},
 	{
@@ -28,9 +27,10 @@ var importTable = []row{
 		ours: ". brokertest event metadata partition wire internal/sim/machine internal/search/exact " +
 			"internal/dev/clustertest internal/dev/testmain internal/sim/vfs partition/batchtest partition/record " +
 			"coordinator/znode zookeeper/jute clients/franz clients/gozk page internal/dev/privileges " +
-			"internal/rocketmq/remoting internal/search/overlay",
+			"internal/rocketmq/remoting internal/search/overlay/...",
 		libraries: "...",
 	},
+	{name: "internal/search/overlay/..."},
 	{name: "internal/dev/repotest"},
 	{name: "internal/dev/clustertest", ours: "./...", libraries: "..."},
 	{name: "internal/dev/privileges", ours: "./...", libraries: "..."},
