@@ -124,6 +124,9 @@ func (c *call) run(do func(*call) error) error {
 	case errors.Is(err, errInterrupted):
 	case c.cmd.Context().Err() != nil:
 		err = fmt.Errorf("%w; requests that were already sent may still take effect", errInterrupted)
+	case errors.Is(err, kerr.CoordinatorNotAvailable):
+		err = fmt.Errorf(`%w; a group needs enough brokers for offsets.topic.replication.factor and min.insync.replicas, `+
+			`and "status" shows what is down`, err)
 	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, kgo.ErrRecordTimeout):
 		err = fmt.Errorf(`%w after %s; "status" shows what is down, --timeout waits longer`, err, c.timeout)
 	case kerr.IsRetriable(err):

@@ -49,7 +49,7 @@ func (c *call) retry(request func() error) error {
 		return false, c.refresh()
 	})
 	if last != nil && errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("%w: %w", last, context.DeadlineExceeded)
+		return fmt.Errorf("%w (%w)", context.DeadlineExceeded, last)
 	}
 	return err
 }

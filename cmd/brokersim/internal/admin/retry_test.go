@@ -123,7 +123,15 @@ func TestStrict_AChangedTopicIsKnownToASlowBroker(t *testing.T) {
 func TestRetry_ATimeoutNamesTheLastError(t *testing.T) {
 	inStrictShell(t, func(s terminal, c *brokertest.C) {
 		require.NoError(s, c.Broker(2).Kill())
-		s.fails(1, "group list --timeout 3s", "connection refused: context deadline exceeded after 3s")
+		s.fails(1, "group list --timeout 3s", "connection refused) after 3s")
+	})
+}
+
+func TestStrict_TooFewBrokersForAGroupAreNamed(t *testing.T) {
+	clustertest.NeedVirtualClients(t)
+	brokertest.Virtual(t, func(t *testing.T) {
+		c := brokertest.Start(t, brokersim.Strict(), brokersim.Brokers(1), brokersim.Topic("orders", 1, 1))
+		terminal{t, Env{Cluster: c.Cluster}, nil}.fails(1, "consume orders -g billing", "offsets.topic.replication.factor")
 	})
 }
 
