@@ -13,11 +13,11 @@ demo: ## kill a partition's leader under load and watch
 	$(GO) run ./examples/failover
 
 .PHONY: test
-test: ## run the tests as the merge gate does; about two minutes
-	.ci/run test
+test: ## run the tests that need only Go, including those of groups and RocketMQ in virtual time
+	RAPID_SEED=1 $(GO) test -tags $(TAGS) -count=1 ./...
 
 .PHONY: race
-race: ## run the tests under the race detector, including those of groups in virtual time
+race: ## run the tests under the race detector
 	.ci/run race
 
 .PHONY: test-full
