@@ -107,6 +107,9 @@ func (c *Cluster) join(j machine.AddedBroker) (*Broker, error) {
 	}
 	membership := c.brokerSet.membership.With(j)
 	b := newBroker(c, membership, membership.HighestID())
+	if err := c.RocketMQ().yieldVIPPort(b); err != nil {
+		return nil, err
+	}
 	prepared, err := machine.Processes{b.process}.Prepare()
 	if err != nil {
 		return nil, err

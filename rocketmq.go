@@ -113,9 +113,9 @@ type RocketMQGateway struct {
 	bind string // the address to listen on
 	addr string // the address to dial
 
-	// withoutVIP is set if the VIP port was taken at the first start. Later starts leave that port alone, because it may
-	// belong to a node that is down.
-	withoutVIP bool
+	// listeners are those of the last start, and are guarded by slot. If they lack the VIP port, later starts leave that
+	// port alone, because it may belong to a node that is down.
+	listeners rocketmq.Listeners
 
 	slot    chan struct{}        // one slot, held while running is used
 	running interface{ Close() } // nil while the gateway is down
@@ -183,8 +183,8 @@ func startGateway(g *RocketMQGateway) (*rocketmq.Gateway, error) {
 			host = "127.0.0.1"
 		}
 		g.addr = net.JoinHostPort(host, port)
-		g.withoutVIP = l.VIP == nil
 	}
+	g.listeners = l
 	running, err := rocketmq.Start(g.cfg, l)
 	if err != nil {
 		l.Close()
@@ -200,11 +200,24 @@ func listenForGateway(g *RocketMQGateway) (rocketmq.Listeners, error) {
 		}
 		return on.ListenTCP(address, false)
 	}
-	if g.withoutVIP {
+	if g.addr != "" && g.listeners.VIP == nil {
 		l, err := listen(g.bind)
 		return rocketmq.Listeners{Main: l}, err
 	}
 	return rocketmq.Listen(listen, g.bind, g.cfg.Events)
+}
+
+// yieldVIPPort gives up the VIP port if a new broker needs it. g may be nil.
+func (g *RocketMQGateway) yieldVIPPort(b *Broker) error {
+	if g == nil || g.c.cfg.inMemory {
+		return nil
+	}
+	return g.c.withSemaphore(g.slot, func() error {
+		for _, a := range b.addresses {
+			g.listeners.YieldVIP(a.Port(), g.cfg.Events)
+		}
+		return nil
+	})
 }
 
 // process returns Snapshot.RocketMQ. g may be nil.

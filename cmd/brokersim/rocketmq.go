@@ -1,15 +1,19 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"io"
+	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/brokersim/brokersim"
+	"github.com/brokersim/brokersim/internal/rocketmq"
 )
 
 // rocketMQFlags holds the flags of "up" for the RocketMQ gateway.
@@ -49,6 +53,20 @@ func (r rocketMQFlags) options() (opts []brokersim.Option, err error) {
 		opts = append(opts, brokersim.RocketMQCheckBack(times[0], times[1]))
 	}
 	return opts, nil
+}
+
+// withholdVIPPort keeps the gateway from taking its VIP port, if that is one of the ports that "up" opens on 127.0.0.1
+// after the cluster has started.
+func (r rocketMQFlags) withholdVIPPort(ctx context.Context, later ...int) (release func()) {
+	vip := r.port - rocketmq.VIPDistance
+	if vip < 1 || !slices.Contains(later, vip) {
+		return func() {}
+	}
+	l, err := new(net.ListenConfig).Listen(ctx, "tcp", fmt.Sprintf("127.0.0.1:%d", vip))
+	if err != nil {
+		return func() {} // The server that needs the port reports this.
+	}
+	return func() { l.Close() }
 }
 
 // parseDurations parses times that are separated by commas or, as in RocketMQ's messageDelayLevel, by spaces.

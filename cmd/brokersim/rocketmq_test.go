@@ -1,12 +1,14 @@
 package main
 
 import (
+	"fmt"
 	"net"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 
@@ -58,5 +60,18 @@ func TestRocketMQ_Flags(t *testing.T) {
 		var text strings.Builder
 		rocketMQFlags{port: port}.warn(&text, true)
 		require.Equal(t, warns, strings.Contains(text.String(), "ACLs"), "a secured cluster with port %d", port)
+	}
+}
+
+func TestRocketMQ_LeavesItsVIPPortToAnotherFlag(t *testing.T) {
+	for _, flag := range []string{"--page", "--control", "--sasl --user ann:secret --token-endpoint"} {
+		t.Run(flag, func(t *testing.T) {
+			port := clustertest.FreePorts(t, 3)
+			f := startFixture(t, fmt.Sprintf("-n 1 %s=%d --rocketmq=%d", flag, port, port+2))
+			require.Contains(t, f.Control+f.TokenEndpoint, fmt.Sprint(":", port))
+			f.out.waitFor(t, "rocketmq.no-vip-port")
+			f.interrupt()
+			require.Zero(t, <-f.status)
+		})
 	}
 }

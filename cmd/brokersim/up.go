@@ -131,7 +131,9 @@ func (u up) run(ctx context.Context, in io.Reader, out, errs io.Writer) error {
 	}
 	defer servers.close()
 	started := time.Now()
+	release := u.rocketMQ.withholdVIPPort(ctx, u.page, u.security.tokenPort)
 	c, err := servers.startCluster(ctx, opts)
+	release()
 	if err != nil {
 		if ctx.Err() != nil {
 			return nil // interrupted while it started

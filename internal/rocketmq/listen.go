@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// vipDistance is how far a broker's VIP port lies below the port in its route. Java clients up to 4.4 send there.
-	vipDistance = 2
+	// VIPDistance is how far a broker's VIP port lies below the port in its route. Java clients up to 4.4 send there.
+	VIPDistance = 2
 	// freePortTries limits the search for a free port whose VIP port is free too.
 	freePortTries = 16
 )
@@ -34,14 +34,13 @@ func Listen(listen ListenFunc, address string, events event.Sink) (Listeners, er
 		if err != nil {
 			return Listeners{}, err
 		}
-		port := portOf(main) - vipDistance
+		port := portOf(main) - VIPDistance
 		vip, err := listenVIP(listen, host, port)
 		if err == nil {
 			return Listeners{main, vip}, nil
 		}
 		if wanted != "0" || try == freePortTries {
-			data := map[string]any{"port": port, "why": err.Error()}
-			events.Emit(event.Event{Kind: event.RocketMQNoVIPPort, Node: Node, Part: -1, Data: data})
+			reportNoVIPPort(events, port, err.Error())
 			return Listeners{Main: main}, nil
 		}
 		main.Close()
@@ -57,6 +56,21 @@ func listenVIP(listen ListenFunc, host string, port int) (net.Listener, error) {
 		return nil, errors.New("it is taken")
 	}
 	return l, err
+}
+
+func reportNoVIPPort(events event.Sink, port int, why string) {
+	data := map[string]any{"port": port, "why": why}
+	events.Emit(event.Event{Kind: event.RocketMQNoVIPPort, Node: Node, Part: -1, Data: data})
+}
+
+// YieldVIP closes the VIP listener if it has the port, which a new broker needs.
+func (l *Listeners) YieldVIP(port int, events event.Sink) {
+	if l.VIP == nil || portOf(l.VIP) != port {
+		return
+	}
+	l.VIP.Close()
+	l.VIP = nil
+	reportNoVIPPort(events, port, "an added broker needs it")
 }
 
 // Close closes the listeners.

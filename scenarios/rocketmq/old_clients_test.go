@@ -10,6 +10,7 @@ import (
 	"github.com/brokersim/brokersim"
 	"github.com/brokersim/brokersim/brokertest"
 	"github.com/brokersim/brokersim/event"
+	"github.com/brokersim/brokersim/internal/dev/clustertest"
 	"github.com/brokersim/brokersim/internal/rocketmq/remoting"
 )
 
@@ -60,4 +61,12 @@ func TestVIPPort_IsReportedIfItCannotBeUsed(t *testing.T) {
 		connect(t, c).send("orders", "x", nil)
 		require.Contains(t, narrations(t, c, event.RocketMQNoVIPPort), "sendMessageWithVIPChannel=false")
 	}, brokersim.RocketMQ(2))
+}
+
+func TestVIPPort_IsLeftToAnAddedBroker(t *testing.T) {
+	port := clustertest.FreePorts(t, 6)
+	c := brokertest.Start(t, brokersim.Ports(port), brokersim.RocketMQ(port+5))
+	_, err := c.Cluster.AddBroker()
+	require.NoError(t, err)
+	require.Contains(t, narrations(t, c, event.RocketMQNoVIPPort), "added broker")
 }
