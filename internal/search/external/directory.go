@@ -109,8 +109,8 @@ func (in *instance) commandLine() []string {
 	if path, err := exec.LookPath(args[0]); err == nil && in.files.Relocate(path) != path { // as in an active virtual environment
 		args[0] = path
 	}
-	for i := range args {
-		args[i] = in.fill.Replace(args[i])
+	for i, arg := range in.files.RelocateArgs(args) {
+		args[i] = in.fill.placeholders.Replace(arg)
 	}
 	return args
 }

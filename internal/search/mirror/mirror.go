@@ -90,6 +90,7 @@ func newMirror(ctx context.Context, cfg Config, l limits) (*Mirror, error) {
 	m.linked = s.linkUnread()
 	m.linked = append(m.linked, s.linkBeyond(l)...)
 	m.prefixes = append(m.prefixes, s.prefixes(wd)...)
+	m.prefixes = append(m.prefixes, homeSpellings(m.prefixes)...)
 	if cfg.Starting != nil {
 		cfg.Starting(m.Root(), len(s.nodes))
 	}
@@ -209,6 +210,17 @@ func (c *Copy) Dir() string { return filepath.Join(c.top, c.mirror.here.path) }
 // Relocate makes the absolute paths of mirrored files lead into the copy. The text may be an argument, a variable or a
 // shell command.
 func (c *Copy) Relocate(text string) string { return relocate(text, c.top, c.mirror.prefixes) }
+
+// RelocateArgs is like Relocate, but knows that an argument may be the value of the flag before it.
+func (c *Copy) RelocateArgs(args []string) []string {
+	relocated := slices.Clone(args)
+	for i, arg := range args {
+		if i == 0 || !strings.HasPrefix(arg, "/") || !beforeURLPath.MatchString(args[i-1]+" ") {
+			relocated[i] = c.Relocate(arg)
+		}
+	}
+	return relocated
+}
 
 // Release gives the copy back. The processes that use it must have ended.
 func (c *Copy) Release() {

@@ -168,7 +168,7 @@ func TestAcquire_UndoesEachChangeOfThePreviousRun(t *testing.T) {
 		c.Release()
 		require.Same(t, c, acquire(t, m))
 		require.Equal(t, want, describe(t, c.top+top), script)
-		require.Equal(t, untouched, stampOf(c.Dir()+"/untouched"), "it is not copied again")
+		require.Equal(t, untouched.changed, stampOf(c.Dir()+"/untouched").changed, "it is not copied again")
 		c.Release()
 	}
 	require.FileExists(t, elsewhere+"/precious")
@@ -333,5 +333,52 @@ func TestRelocate_ChangesOnlyWholePaths(t *testing.T) {
 		"/apple", "/app.bak", "/srv/app", "./app", "/./app", "{shared}/app", "http://app/x", "http://host:80/app", "a-b/app",
 	} {
 		require.Equal(t, want, relocate(strings.ReplaceAll(want, "/COPY", ""), "/COPY", []string{"/app"}))
+	}
+}
+
+func TestRelocate_KeepsThePathOfAURL(t *testing.T) {
+	for _, want := range []string{
+		"--context-path=/app", "-Dserver.servlet.context-path=/app", "SERVER_SERVLET_CONTEXT_PATH=/app", `{"contextPath": "/app"}`,
+		"serve --url-prefix /app/v1 --dir /COPY/app", "PUBLIC_URL=/app", "--web.route-prefix=/app", "znode: /app/locks",
+		"DATABASE_URL=/COPY/app/db", "--prefix=/COPY/app", "--path=/COPY/app", "context-path=\n/COPY/app", "base_url=file:///COPY/app",
+	} {
+		require.Equal(t, want, relocate(strings.ReplaceAll(want, "/COPY", ""), "/COPY", []string{"/app"}))
+	}
+	c := &Copy{top: "/COPY", mirror: &Mirror{prefixes: []string{"/app"}}}
+	relocated := c.RelocateArgs(strings.Fields("/app/serve --context-path /app --dir /app"))
+	require.Equal(t, strings.Fields("/COPY/app/serve --context-path /app --dir /COPY/app"), relocated)
+}
+
+func TestCopy_KnowsPathsThatBeginWithTheHome(t *testing.T) {
+	top := project(t, "a", "b", "c", "d", "TOP/elsewhere")
+	t.Setenv("HOME", top)
+	before := describe(t, top)
+	c := acquire(t, open(t, Config{}, usualLimits))
+	sh(t, c, `rm ~/shop/billing/a $HOME/shop/billing/b "${HOME}/shop/billing/c" "$HOME"/shop/billing/d; cat ~/elsewhere`)
+	require.Equal(t, before, describe(t, top))
+}
+
+// On tmpfs, such a write changes neither the modification time nor the time of the last change.
+func TestAcquire_UndoesAWriteToMappedMemory(t *testing.T) {
+	project(t, "index")
+	scratch, err := os.MkdirTemp("/dev/shm", "mirror")
+	if err != nil {
+		scratch = t.TempDir()
+	}
+	defer os.RemoveAll(scratch)
+	m, err := New(t.Context(), Config{Scratch: scratch})
+	require.NoError(t, err)
+	defer m.Close()
+	for _, change := range []byte{1, 0, 1, 0} {
+		c := acquire(t, m)
+		f, err := os.OpenFile(c.Dir()+"/index", os.O_RDWR, 0)
+		require.NoError(t, err)
+		mapped, err := syscall.Mmap(int(f.Fd()), 0, len("original"), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
+		require.NoError(t, err)
+		require.Equal(t, "original", string(mapped))
+		mapped[0] += change
+		require.NoError(t, syscall.Munmap(mapped))
+		require.NoError(t, f.Close())
+		c.Release()
 	}
 }

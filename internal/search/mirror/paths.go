@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"bytes"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -59,22 +60,58 @@ func isSeparator(c byte) bool { return strings.IndexByte(separators, c) >= 0 }
 // beforePath matches the text before an absolute path: nothing, punctuation, a short option, or a URL without a host.
 var beforePath = regexp.MustCompile("(^|[\\s\"'`;:,&|<>(=@![{]|(^|\\s)-[A-Za-z]|:-|:///?)$")
 
-// relocate puts top before each absolute path in the text that begins with one of the prefixes.
+// beforeURLPath matches the name of a flag, a variable or a key whose value looks like the path of a file, but is none.
+// In a container, /app may be both the project's directory and the context path of its web server.
+var beforeURLPath = regexp.MustCompile(`(?i)(^|[^a-z])((context|servlet|url|uri|http)[-_.]?path|` +
+	`(url|uri|route|api)[-_.]?prefix|(base|public)[-_.]?(url|href)|context[-_.]?root|web[-_.]base[-_.]?path|znode)` +
+	`["']?[ =:]+["']?$`)
+
+// relocate puts top before each absolute path in the text that begins with one of the prefixes. In a prefix that begins
+// with "~", it also expands that character.
 func relocate(text, top string, prefixes []string) string {
-	const lookBehind = 8
+	const lookBehind = 32
 	var result strings.Builder
 	for i := range len(text) {
 		beginsHere := func(prefix string) bool {
 			rest, found := strings.CutPrefix(text[i:], prefix)
 			return found && (rest == "" || isSeparator(rest[0]) || strings.IndexByte("/]}", rest[0]) >= 0)
 		}
-		if text[i] == '/' && slices.ContainsFunc(prefixes, beginsHere) && !strings.HasPrefix(text[i:], top) &&
-			beforePath.MatchString(text[max(0, i-lookBehind):i]) {
+		before := text[max(0, i-lookBehind):i]
+		isPath := strings.IndexByte("/~$", text[i]) >= 0 && slices.ContainsFunc(prefixes, beginsHere) &&
+			!strings.HasPrefix(text[i:], top) && beforePath.MatchString(before) && !beforeURLPath.MatchString(before)
+		if isPath {
 			result.WriteString(top)
 		}
-		result.WriteByte(text[i])
+		if isPath && text[i] == '~' {
+			result.WriteString(expandedTilde())
+		} else {
+			result.WriteByte(text[i])
+		}
 	}
 	return result.String()
+}
+
+// expandedTilde returns the home directory in a form that a shell does not split.
+func expandedTilde() string {
+	home := os.Getenv("HOME")
+	if strings.ContainsAny(home, separators) {
+		return `"$HOME"`
+	}
+	return home
+}
+
+// homeSpellings returns the other ways to write those of the paths that are below the home directory.
+func homeSpellings(paths []string) (spellings []string) {
+	home := filepath.Clean(os.Getenv("HOME"))
+	if relocate(home, "copy", paths) != home { // the variable itself leads into the copy
+		return nil
+	}
+	for _, path := range paths {
+		if rest, found := strings.CutPrefix(path, home+"/"); found {
+			spellings = append(spellings, "~/"+rest, "$HOME/"+rest, "${HOME}/"+rest, `$HOME"/`+rest, `${HOME}"/`+rest)
+		}
+	}
+	return spellings
 }
 
 // holdsPaths reports whether a file is one in which Git, pip or pnpm stores absolute paths. Unchanged, they would lead

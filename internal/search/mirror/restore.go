@@ -21,6 +21,13 @@ type stamp struct {
 	mode                    int
 	isDir                   bool
 	size, modified, changed int64
+	accessed                int64
+}
+
+// matches reports whether the stamps differ at most in the time of the last access.
+func (s stamp) matches(other stamp) bool {
+	s.accessed = other.accessed
+	return s == other
 }
 
 // restore makes a node of the copy equal to its original. mayExist is false in a directory that it has just made.
@@ -41,11 +48,7 @@ func (c *Copy) restore(ctx context.Context, n *node, mayExist bool) error {
 		return c.restoreDir(ctx, n, path, found)
 	}
 	if found != (stamp{}) {
-		want := c.stamps[n.index]
-		if n.kind == hardLink { // each further link changes that time
-			want.changed = found.changed
-		}
-		if found == want {
+		if c.isUnchanged(n, path, found) {
 			return nil
 		}
 		if err := removeAll(path); err != nil {
@@ -59,8 +62,40 @@ func (c *Copy) restore(ctx context.Context, n *node, mayExist bool) error {
 	return nil
 }
 
+// isUnchanged reports whether a file or a link is as create has made it.
+func (c *Copy) isUnchanged(n *node, path string, found stamp) bool {
+	want := c.stamps[n.index]
+	if n.kind == hardLink { // each further link changes that time
+		want.changed = found.changed
+	}
+	if !found.matches(want) {
+		return false
+	}
+	// On tmpfs, a write through mmap changes only the time of the last access.
+	return n.kind != copiedFile || found.accessed == want.accessed || c.hasOriginalContent(n, path)
+}
+
+func (c *Copy) hasOriginalContent(n *node, path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	half := int64(len(c.buffer) / 2)
+	for at := int64(0); at < n.size; at += half {
+		size := min(half, n.size-at)
+		got, want := c.buffer[:size], c.buffer[half:half+size]
+		_, copyErr := f.ReadAt(got, at)
+		_, originalErr := c.mirror.contents.ReadAt(want, n.offset+at)
+		if copyErr != nil || originalErr != nil || !bytes.Equal(got, want) {
+			return false
+		}
+	}
+	return true
+}
+
 func (c *Copy) restoreDir(ctx context.Context, n *node, path string, found stamp) error {
-	if !found.isDir || found != c.stamps[n.index] {
+	if !found.isDir || !found.matches(c.stamps[n.index]) {
 		if err := prepareDir(n, path, found); err != nil {
 			return err
 		}
@@ -70,7 +105,7 @@ func (c *Copy) restoreDir(ctx context.Context, n *node, path string, found stamp
 			return err
 		}
 	}
-	if found.isDir && stampOf(path) == c.stamps[n.index] {
+	if found.isDir && stampOf(path).matches(c.stamps[n.index]) {
 		return nil
 	}
 	if err := os.Chtimes(path, time.Time{}, n.modified); err != nil {
@@ -131,7 +166,7 @@ func (c *Copy) copyFile(n *node, path string) error {
 	if err := c.writeFile(path, n.mode, content); err != nil {
 		return err
 	}
-	return os.Chtimes(path, time.Time{}, n.modified)
+	return os.Chtimes(path, time.Now().Add(-time.Minute), n.modified) // an access within the same tick must show
 }
 
 // writeFile fails if the path exists, so it cannot write through a link.

@@ -13,6 +13,6 @@ func stampOf(path string) stamp {
 	}
 	return stamp{
 		inode: s.Ino, mode: int(s.Mode), isDir: s.Mode&unix.S_IFMT == unix.S_IFDIR,
-		size: s.Size, modified: s.Mtim.Nano(), changed: s.Ctim.Nano(),
+		size: s.Size, modified: s.Mtim.Nano(), changed: s.Ctim.Nano(), accessed: s.Atim.Nano(),
 	}
 }
