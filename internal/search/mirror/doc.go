@@ -11,4 +11,5 @@
 //   - contents.go reads the files once, so that all runs begin with the same ones, and links those beyond the limits.
 //   - paths.go finds and changes the paths in commands and files, and templates.go places the templates.
 //   - mirror.go keeps the copies that no run uses, and restore.go undoes what the previous run has changed in one.
+//   - removal.go removes the copies after the search.
 package mirror

@@ -44,6 +44,8 @@ type Mirror struct {
 	// are in real time.
 	writers chan struct{}
 
+	removers sync.WaitGroup // the processes that Close has started
+
 	mu   sync.Mutex
 	idle []*Copy
 	made int
@@ -192,16 +194,6 @@ func (m *Mirror) newCopy() *Copy {
 	m.made++
 	top := filepath.Join(m.tree.scratch, "c"+strconv.Itoa(m.made))
 	return &Copy{mirror: m, top: top, stamps: make([]stamp, len(m.tree.nodes)), buffer: make([]byte, 256<<10)}
-}
-
-// Close removes the copies, which must all have been released.
-func (m *Mirror) Close() {
-	m.contents.Close()
-	var removals sync.WaitGroup
-	for _, c := range m.idle {
-		removals.Go(func() { _ = removeAll(c.top) })
-	}
-	removals.Wait()
 }
 
 // Dir returns the copy of the current directory.

@@ -382,3 +382,16 @@ func TestAcquire_UndoesAWriteToMappedMemory(t *testing.T) {
 		c.Release()
 	}
 }
+
+func TestRemoveInBackground_RemovesOnlyTheCopy(t *testing.T) {
+	top := project(t, "data/file")
+	before := describe(t, top)
+	m := open(t, Config{}, usualLimits)
+	c := acquire(t, m)
+	sh(t, c, "ln -s /."+top+" original; chmod 500 data")
+	c.removeInBackground()
+	require.NoDirExists(t, c.top)
+	m.removers.Wait()
+	require.NoDirExists(t, m.tree.scratch+"-c1")
+	require.Equal(t, before, describe(t, top))
+}

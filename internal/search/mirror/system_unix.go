@@ -2,7 +2,11 @@
 
 package mirror
 
-import "golang.org/x/sys/unix"
+import (
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
 
 const nonBlocking = unix.O_NONBLOCK
 
@@ -16,3 +20,5 @@ func stampOf(path string) stamp {
 		size: s.Size, modified: s.Mtim.Nano(), changed: s.Ctim.Nano(), accessed: s.Atim.Nano(),
 	}
 }
+
+func ownSession() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setsid: true} }
