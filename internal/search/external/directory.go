@@ -100,7 +100,7 @@ func (in *instance) inheritedVariables() (env []string) {
 	for _, variable := range os.Environ() {
 		env = append(env, in.files.Relocate(variable))
 	}
-	return append(env, "PWD="+in.files.Dir())
+	return append(env, "PWD="+in.files.Dir(), in.files.GitCeiling())
 }
 
 // commandLine returns the program and its arguments.

@@ -214,6 +214,12 @@ func (c *Copy) RelocateArgs(args []string) []string {
 	return relocated
 }
 
+// GitCeiling returns the variable that keeps Git from finding a repository around the temporary directory.
+func (c *Copy) GitCeiling() string {
+	const name = "GIT_CEILING_DIRECTORIES"
+	return name + "=" + c.mirror.tree.scratch + ":" + c.Relocate(os.Getenv(name))
+}
+
 // Release gives the copy back. The processes that use it must have ended.
 func (c *Copy) Release() {
 	c.mirror.mu.Lock()

@@ -395,3 +395,20 @@ func TestRemoveInBackground_RemovesOnlyTheCopy(t *testing.T) {
 	require.NoDirExists(t, m.tree.scratch+"-c1")
 	require.Equal(t, before, describe(t, top))
 }
+
+func TestGitCeiling_HidesTheRepositoryAroundTheCopies(t *testing.T) {
+	if _, err := exec.LookPath("git"); err != nil {
+		t.Skip("Git is not installed")
+	}
+	top := project(t, "../.git/HEAD = ref: refs/heads/main", "../.git/objects/x", "../.git/refs/x", "../tmp/x")
+	m, err := New(t.Context(), Config{Root: ".", Scratch: top + "/shop/tmp"})
+	require.NoError(t, err)
+	defer m.Close()
+	c := acquire(t, m)
+	for variable, found := range map[string]bool{"UNRELATED=": true, c.GitCeiling(): false} {
+		git := exec.Command("git", "rev-parse", "--git-dir")
+		git.Dir = c.Dir()
+		git.Env = []string{variable}
+		require.Equal(t, found, git.Run() == nil, variable)
+	}
+}
