@@ -68,7 +68,7 @@ func (p *player) failReplay(failed explore.Outcome) {
 // maxTimeline is how many lines of a run's timeline follow its failure.
 const maxTimeline = 20
 
-// fail ends the test. It prints the heading, the run's failures, its explanation, timeline and its programs, and then the other paragraphs.
+// fail ends the test. It prints the heading, then the run's failures, explanation, timeline and programs, and then the other paragraphs.
 func (p *player) fail(o explore.Outcome, heading string, paragraphs ...string) {
 	lines := []string{heading}
 	for _, f := range o.Failures {

@@ -26,7 +26,7 @@ type position struct {
 
 type replicaID struct{ broker, partition int32 }
 
-// A logHistory is what earlier readings of the logs have shown, and the cluster no longer does.
+// A logHistory keeps the parts of the logs that cannot be read from the cluster: those of stopped brokers, and truncated ones.
 type logHistory struct {
 	latest    map[replicaID][]Cell // the log of a broker that is down cannot be read
 	truncated map[replicaID]string
