@@ -1,7 +1,6 @@
 package explore
 
 import (
-	"bytes"
 	"fmt"
 	"strings"
 	"time"
@@ -47,7 +46,7 @@ func (r *Run) Explain(violations []error) *explanation.Explanation {
 
 // noteTrace gives the history the records that the brokers store. The caller may hold a lock of a broker.
 func (r *Run) noteTrace(e trace.Entry) {
-	if e.Kind != trace.Appended || e.Duplicate || !r.explainsStory() || metadata.InternalTopic(e.Topic) {
+	if e.Kind != trace.Appended || e.Duplicate || metadata.InternalTopic(e.Topic) {
 		return
 	}
 	at := traffic.Range{Topic: e.Topic, Partition: e.Partition, From: e.First, To: e.Next}
@@ -120,9 +119,7 @@ func (c *serviceConn) logWrite(b []byte, begins bool) {
 		e.Value = traffic.Head(b)
 		c.process.log(traffic.SentToService, c.other, e)
 	case begins:
-		if status, isHTTP := bytes.CutPrefix(b, []byte("HTTP/1.1 ")); isHTTP {
-			e.Key = fmt.Sprintf("with status %.3s", status)
-		}
+		_, _ = fmt.Sscanf(traffic.Head(b), "HTTP/1.1 %3d", &e.Status) // another protocol has no status
 		c.process.log(traffic.Responded, c.other, e)
 	}
 }
@@ -147,13 +144,14 @@ func (i *Injection) describe() {
 	}
 }
 
-// logFault adds that event to the history, once. A fault without a target concerns the service of its trigger.
+// logFault adds that event to the history, once. An outage without a target concerns the service of its trigger.
 func (i *Injection) logFault() {
 	if history := i.Run.config.History; history != nil && i.event.Happened() {
 		e := i.event
 		i.event = traffic.Event{}
 		e.Fault.Target, e.Fault.For = i.Target, i.For
-		if i.Target == "" {
+		e.Fault.Params = i.Params
+		if i.Target == "" && i.Kind == "outage" {
 			e.Fault.Target, _, _ = strings.Cut(i.Point.Object, ".")
 		}
 		history.Log(e)

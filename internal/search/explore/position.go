@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
-	"runtime/pprof"
 	"slices"
 	"strconv"
 	"strings"
@@ -36,9 +35,7 @@ func (p *Process) busyStacks(at Point) []stack {
 	if p.Traffic == nil || !p.program.run.explainsStory() {
 		return nil
 	}
-	var profile strings.Builder
-	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // a Builder does not fail
-	stacks := slices.DeleteFunc(stacksIn(profile.String())[p.number], func(s stack) bool { return s.userCalls() == 0 })
+	stacks := slices.DeleteFunc(stacksIn(goroutineProfile())[p.number], func(s stack) bool { return s.userCalls() == 0 })
 	slices.SortFunc(stacks, func(a, b stack) int {
 		return cmp.Or(b.fit(at)-a.fit(at), b.userCalls()-a.userCalls(), cmp.Compare(fmt.Sprint(a.calls), fmt.Sprint(b.calls)))
 	})

@@ -57,11 +57,15 @@ type stall struct {
 	stopped string // see stoppedType
 }
 
-// noteWaits records where the goroutines of each running program wait.
-func (r *Run) noteWaits() {
+func goroutineProfile() string {
 	var profile strings.Builder
 	_ = pprof.Lookup("goroutine").WriteTo(&profile, 1) // a Builder does not fail
-	ended, running := stacksIn(profile.String()), map[*program][]stack{}
+	return profile.String()
+}
+
+// noteWaits records where the goroutines of each running program wait.
+func (r *Run) noteWaits() {
+	ended, running := stacksIn(goroutineProfile()), map[*program][]stack{}
 	programs := r.allPrograms()
 	for _, p := range programs {
 		if process := p.running(); process != nil {

@@ -199,3 +199,10 @@ func TestReport_CountsAFaultAtAResponseAndExplainsTheMissedOnes(t *testing.T) {
 		require.NotRegexp(t, "Calm|story", s.coverage.misses[i].Explain(endOfFaults))
 	}
 }
+
+func TestDescribe_ClaimsNoKeyForARecordWithoutOne(t *testing.T) {
+	for key, want := range map[string]string{"key-1": "the same key", "": "the same partition"} {
+		records := traffic.Records{{Input: traffic.Input{Number: 2, Key: key}}}
+		require.Contains(t, describe(traffic.OutOfOrder, records, 2, "orders", outputs{}), want)
+	}
+}

@@ -23,7 +23,7 @@ func describe(kind string, records traffic.Records, all int, input string, o out
 		traffic.Lost:       "%s has no result in %v",
 		traffic.Skipped:    "%s was skipped, and has no result in %v",
 		traffic.Duplicate:  "%s has more than one result in %v",
-		traffic.OutOfOrder: "the result of %s precedes that of an earlier record with the same key in %v",
+		traffic.OutOfOrder: "the result of %s precedes that of an earlier record with the same " + orderedBy(first.Key) + " in %v",
 	}[kind]
 	sentence = fmt.Sprintf(sentence, subject, describePlaces(o.places, " or "))
 	if len(first.Absent) > 0 {
@@ -45,6 +45,14 @@ func describe(kind string, records traffic.Records, all int, input string, o out
 		list += fmt.Sprintf(" and %d others", len(records)-shown)
 	}
 	return fmt.Sprintf("%s. That also affects %s %s; the run had %d", sentence, noun, list, all)
+}
+
+// orderedBy names what a record with this key shares with the records whose order it must keep.
+func orderedBy(key string) string {
+	if key == "" {
+		return "partition"
+	}
+	return "key"
 }
 
 // describeInput says how an input differs from the usual one.

@@ -47,7 +47,7 @@ func (s *search) explain(res result) *explanation.Explanation {
 		c.Facts = append(slices.Clip(c.Facts), fmt.Sprintf("It follows %s, which is a bad record or one to filter out.", nameOf(bad[0])))
 	}
 	if earlier, found := h.Records.Overtaken(r); found && f.Kind == traffic.OutOfOrder {
-		c.Headline = fmt.Sprintf("The result of %s came before that of %s, which has the same key", nameOf(r), nameOf(earlier))
+		c.Headline = fmt.Sprintf("The result of %s came before that of %s, which has the same %s", nameOf(r), nameOf(earlier), orderedBy(r.Key))
 		c.Own = append(eventsOf(h, earlier, nameOf(earlier)), eventsOf(h, r, nameOf(r))...)
 		c.Own.Sort()
 	}

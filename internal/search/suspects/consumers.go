@@ -10,7 +10,7 @@ import (
 
 // This file has the rules for a record that a consumer has lost or skipped.
 
-const neverAgain = "Kafka still has the record, but %s never fetched it after that commit."
+const neverAgain = "Kafka had stored the record, but %s never fetched it after that commit."
 
 func earlyCommit(commit traffic.Event) string {
 	const cause = "the commit comes before the work. Commit only after the work"
@@ -88,9 +88,10 @@ func (q *inquiry) commitWithoutWork(r *record) *finding {
 		}
 		f.group = q.groups[fetch.Program()]
 		f.facts = []string{fmt.Sprintf(neverAgain, fetch.Program())}
-		if len(reached) > 0 {
+		arrived := slices.DeleteFunc(reached, func(t target) bool { return len(r.arrivals(t)) == 0 })
+		if len(arrived) > 0 {
 			f.kind = explanation.Partial
-			f.facts = append(f.facts, fmt.Sprintf("It has reached %s, but not %s.", reached[0].name, lacking[0].name))
+			f.facts = append(f.facts, fmt.Sprintf("It has reached %s, but not %s.", arrived[0].name, lacking[0].name))
 		}
 		return f
 	}

@@ -27,7 +27,7 @@ func (q *inquiry) stall(r *record, reading traffic.Event) *finding {
 	}
 	life := q.life.Where(func(e traffic.Event) bool { return e.Program() == name })
 	switch last := life.Last(); {
-	case last.Is(traffic.Ended) && last.Text == traffic.WithSuccess:
+	case last.Is(traffic.Ended) && last.Text == traffic.WithSuccess && len(life.With(traffic.WithSuccess)) == 1:
 		f.cause = name + " has ended with status 0, so it is not started again. Let it end with an error if it cannot go on"
 	case len(fetches) >= often && len(life.After(fetches[0]).With(traffic.WithError)) >= often:
 		f.cause = name + " ends with an error each time after it has fetched this record; its output says why. " +

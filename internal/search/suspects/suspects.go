@@ -4,9 +4,8 @@
 // failure limits the rules and the records. A rule names a cause only for events that show it.
 //
 //   - records.go collects the events of each record, and marks.go recognizes a record in other texts.
-//   - producers.go, consumers.go, duplicates.go and stalls.go have the rules,
-//
-// message.go reads the failure, and case.go prepares the result.
+//   - producers.go, consumers.go, duplicates.go and stalls.go have the rules.
+//   - message.go reads the failure, and case.go prepares the result.
 package suspects
 
 import (

@@ -58,9 +58,13 @@ func (s *script) play(words string) {
 			s.order++
 			s.play("feed fetch commit call write")
 		case "status-500":
-			s.Log(traffic.Event{Step: traffic.Step{Kind: traffic.Responded, Process: &traffic.Process{Name: "payments"}, Text: "billing"}, Key: "with status 500"})
+			s.Log(traffic.Event{Step: traffic.Step{Kind: traffic.Responded, Process: &traffic.Process{Name: "payments"}, Text: "billing"}, Status: 500})
 		case "status-200":
 			s.Log(traffic.Event{Step: traffic.Step{Kind: traffic.Responded, Process: &traffic.Process{Name: "payments"}, Text: "billing"}})
+		case "long-call":
+			s.log(traffic.SentToService, "payments", traffic.Event{Value: strings.Repeat("x", traffic.MaxEventBytes)})
+		case "start":
+			s.process = s.Start("billing")
 		case "other-group":
 			s.process = s.Start("audit")
 		case "print":
@@ -106,6 +110,7 @@ func TestFind_NamesOnlyACauseThatTheHistorySupports(t *testing.T) {
 		{"fetch call crash fetch call write commit", "order 4 is missing", "unknown", ""},
 		{"fetch call reset call write commit", "order 4 was charged twice", "duplicate", "repeated a call"},
 		{"reset exit", "waited 2m for the group", "stall", "status 0"},
+		{"reset exit start exit", "waited 2m for the group", "stall", ""}, // RestartAlways
 		{"reset exit other-group fetch commit", "waited 2m for the group", "stall", "status 0"},
 		{"fetch commit crash", "order 4 is missing", "lost", ""}, // each other order was committed after its work
 		{"fetch call status-500 write commit", "order 4 is missing", "partial", "had not succeeded"},
@@ -122,6 +127,14 @@ func TestFind_NamesOnlyACauseThatTheHistorySupports(t *testing.T) {
 			require.EqualValues(t, 4, e.Record.Offset, c)
 		}
 	}
+}
+
+func TestFind_ClaimsNoArrivalForACallThatIsCutOff(t *testing.T) {
+	const claim = "It has reached payments, but not bills."
+	require.Contains(t, explain("fetch call commit", "order 4 has no bill").Facts, claim)
+	e := explain("fetch long-call commit", "order 4 has no bill")
+	require.NotContains(t, e.Facts, claim)
+	require.Equal(t, traffic.Lost, e.Kind)
 }
 
 func TestFind_NamesNoSuspectInAnIncompleteHistory(t *testing.T) {

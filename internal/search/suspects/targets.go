@@ -2,8 +2,8 @@ package suspects
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/brokersim/brokersim/internal/search/traffic"
 )
@@ -33,7 +33,10 @@ func (t target) String() string {
 	case traffic.SentToService:
 		return "called " + t.name
 	default:
-		return strings.Replace(fmt.Sprintf("did %q", t.name), `did "process"`, "processed it", 1)
+		if t.name == "process" {
+			return "processed it"
+		}
+		return fmt.Sprintf("did %q", t.name)
 	}
 }
 
@@ -107,8 +110,8 @@ func withFailedCalls(events traffic.Events) traffic.Events {
 		case traffic.Responded:
 			l := link{e.Text, e.Program()}
 			for _, call := range open[l] {
-				if e.Key >= "with status 4" && len(open[l]) <= partsOfOneCall {
-					events[call].Error = strings.TrimPrefix(e.Key, "with ")
+				if e.Status >= http.StatusBadRequest && len(open[l]) <= partsOfOneCall {
+					events[call].Error = fmt.Sprint("status ", e.Status)
 				}
 			}
 			delete(open, l)

@@ -15,6 +15,7 @@ type Event struct {
 	Key, Value string // the beginning of a record, a call or a line of output
 	Producer   int64  // the producer id of a stored record or a marker
 	Epoch      int32  // of the leader that has stored a record
+	Status     int    // of an HTTP response
 	Fault      Fault
 	Stack      []Frame // where the process was, the innermost call first
 	Automatic  bool    // no line of the user has waited for this commit
@@ -46,6 +47,7 @@ func (r Range) Covers(other Range) bool {
 // A Fault has the details of a FaultInjected, whose Process is that of the target, or else that of the trigger.
 type Fault struct {
 	Target, Trigger string
+	Params          string // the words that follow the target in a schedule
 	For             time.Duration
 }
 

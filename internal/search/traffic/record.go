@@ -87,12 +87,14 @@ const (
 	Removed // likewise
 	MarkerStored
 	Effect    // a call of Do
-	Responded // to the program in Text; Key has the status of an HTTP response
+	Responded // to the program in Text
 	Printed
 	Waiting // where the process is when its story fails
+
+	stepKinds // the length of an array that has each kind as an index
 )
 
-// maxRecordSteps is how many steps of a record a history keeps. The record's other fields cover the later ones too.
+// maxRecordSteps is how many steps of each kind a history keeps for a record. The record's other fields cover the later ones too.
 const maxRecordSteps = 64
 
 // A Record is the history of one record. Its unexported fields summarize its steps.
@@ -103,8 +105,9 @@ type Record struct {
 	// Absent has the places that lack the record although another has it, if the search expects it in all of them.
 	Absent []string
 
-	compared []Results // the results among which there must be no duplicate and no reordering
-	held     Step      // the newest step in which a process had the record
+	kept     [stepKinds]uint8 // how many of Steps have each kind
+	compared []Results        // the results among which there must be no duplicate and no reordering
+	held     Step             // the newest step in which a process had the record
 
 	deliveries  int
 	firstReader *Process
@@ -123,7 +126,8 @@ type Record struct {
 }
 
 func (r *Record) apply(s Step) {
-	if len(r.Steps) < maxRecordSteps {
+	if r.kept[s.Kind] < maxRecordSteps {
+		r.kept[s.Kind]++
 		r.Steps = append(r.Steps, s)
 	}
 	if s.holds() {

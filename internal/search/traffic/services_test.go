@@ -63,3 +63,18 @@ func TestHolder_IsTheReaderThatHasEnded(t *testing.T) {
 	_, cause := s.Explain(Lost, s.Records[0], Habits{})
 	require.Contains(t, cause, "mailer ended while it had the record")
 }
+
+func TestSteps_OfOneKindDoNotDisplaceOthers(t *testing.T) {
+	h := New(Config{Input: "orders", Pipeline: true})
+	h.Feed(Input{Number: 1})
+	audit := h.Start("audit")
+	for range 1000 {
+		h.NoteRecords(CalledService, audit, "db", 1)
+	}
+	actor{h, h.Start("mailer")}.fetch(0).commit().end("crash")
+	actor{h, audit}.fetch(0).commit()
+	s := h.Snapshot()
+	_, cause := s.Explain(Lost, s.Records[0], Habits{})
+	require.Contains(t, cause, "mailer ended while it had the record")
+	require.Less(t, len(s.Records[0].Steps), 2*maxRecordSteps)
+}
