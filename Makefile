@@ -93,7 +93,7 @@ bench: ## run every benchmark once
 	$(GO) test -run '^$$' -bench . -benchtime 1x ./...
 
 .PHONY: bench-report
-bench-report: ## measure, and update bench/RESULTS.md and the figures in the docs; about an hour, or less with ONLY=start,ack
+bench-report: ## measure, and update bench/RESULTS.md and the figures in the docs; about an hour, or less with ONLY=edit,groups
 	$(GO) run ./bench/report -runs $(or $(RUNS),5) -only '$(ONLY)'
 
 .PHONY: bench-docs

@@ -16,9 +16,17 @@ type chart struct {
 
 // A curve has a spread for each category; an empty one leaves a gap.
 type curve struct {
-	name   string
-	values []spread
-	dashed bool
+	name    string
+	figures []figure
+	values  []spread // of each figure
+	dashed  bool
+}
+
+func (ch chart) figures() (all []figure) {
+	for _, l := range ch.lines {
+		all = append(all, l.figures...)
+	}
+	return all
 }
 
 // colors gives each system the same color in every plot. The palette is safe for color-blind readers, and each line

@@ -3,15 +3,17 @@
 // docs quote.
 //
 //	go run ./bench/report                    # five runs of everything
-//	go run ./bench/report -only start,ack    # these sections; the others keep their figures
+//	go run ./bench/report -only edit,groups  # these sections; the others keep their figures
 //	go run ./bench/report -runs 0            # measures nothing, and only writes
 //
 // Each ratio is between two figures of one run, which were measured one after the other. The
-// table shows the median of the runs' ratios, with the smallest and the largest.
+// table shows the median of the runs' ratios, with the smallest and the largest. The command writes nothing
+// if a plot, or the absolute figures of the README, would come from more than one measurement.
 package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -21,11 +23,14 @@ import (
 	"time"
 )
 
+// lastOutputFile keeps the output of a measurement, so that it is not lost if the report rejects it.
+const lastOutputFile = "bench/measured.txt"
+
 func main() {
 	runs := flag.Int("runs", 5, "how often everything is measured; 0 only writes the documents")
-	only := flag.String("only", "", "measure only these `sections`: "+strings.Join(sections(), ","))
+	only := flag.String("only", "", "measure only these `sections`: "+strings.Join(sectionsOf(steps), ","))
 	from := flag.String("from", "", "read what go test printed from this `file` instead of measuring")
-	raw := flag.String("raw", "", "keep what go test prints in this `file`")
+	raw := flag.String("raw", "", "keep what go test prints in this `file` instead of "+lastOutputFile)
 	flag.Parse()
 	if flag.NArg() > 0 || *runs < 0 {
 		flag.Usage()
@@ -50,6 +55,10 @@ func report(runs int, only, from, raw string) error {
 	if err != nil {
 		return err
 	}
+	sets, err := r.figureSets(project)
+	if err != nil {
+		return err
+	}
 	var text []byte
 	var failed error // the results of successful steps are saved even if another step fails
 	if from != "" {
@@ -57,7 +66,11 @@ func report(runs int, only, from, raw string) error {
 			return err
 		}
 	} else if runs > 0 {
+		if err := checkChoice(chosen, sets); err != nil {
+			return err
+		}
 		text, failed = measure(runs, chosen)
+		raw = cmp.Or(raw, lastOutputFile)
 	}
 	if raw != "" {
 		failed = errors.Join(failed, os.WriteFile(raw, text, 0o644))
@@ -67,6 +80,12 @@ func report(runs int, only, from, raw string) error {
 		return err
 	}
 	r.merge(measured, time.Now())
+	if err := r.checkSessions(sets); err != nil {
+		if raw != "" {
+			err = fmt.Errorf("%w; -from %s reads this measurement again", err, raw)
+		}
+		return errors.Join(failed, err)
+	}
 	files, err := r.files(project)
 	for name, content := range files {
 		err = errors.Join(err, os.WriteFile(name, content, 0o644))

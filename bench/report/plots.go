@@ -13,11 +13,16 @@ func plots(r *results) map[string]drawing {
 	}
 }
 
+func (c *curve) add(r *results, f figure) {
+	c.figures = append(c.figures, f)
+	c.values = append(c.values, r.of(f))
+}
+
 // curve returns one metric of the benchmarks named before+v+after, for each v in values.
 func (r *results) curve(name, before string, values []string, after, unit string) curve {
 	c := curve{name: name}
 	for _, v := range values {
-		c.values = append(c.values, r.of(figure{before + v + after, unit}))
+		c.add(r, figure{before + v + after, unit})
 	}
 	return c
 }
@@ -47,7 +52,7 @@ func (r *results) latency() drawing {
 	of := func(name, where, system string) curve {
 		c := curve{name: name, dashed: where == "disk"}
 		for _, q := range quantiles {
-			c.values = append(c.values, r.of(figure{"Ack/on=" + where + "/net=tcp/system=" + system, q + "-us"}))
+			c.add(r, figure{"Ack/on=" + where + "/net=tcp/system=" + system, q + "-us"})
 		}
 		return c
 	}
@@ -91,12 +96,16 @@ func (r *results) failover() drawing {
 		for _, p := range []struct{ name, unit string }{
 			{"noticed", "notice-ms"}, {"leader elected", "elect-ms"}, {"leads", "lead-ms"}, {"client's ack", "ack-ms"},
 		} {
-			line.phases = append(line.phases, phase{p.name, r.of(figure{name, p.unit}).median()})
+			f := figure{name, p.unit}
+			t.sources = append(t.sources, f)
+			line.phases = append(line.phases, phase{p.name, r.of(f).median()})
 		}
 		t.rows = append(t.rows, line)
 	}
 	for _, other := range []struct{ name, system string }{{"NATS JetStream", "nats-r3"}, {"Apache Kafka", "kafka-rf3"}} {
-		if s := r.of(figure{failover + other.system, "ms/failover"}); len(s) > 0 {
+		f := figure{failover + other.system, "ms/failover"}
+		t.sources = append(t.sources, f)
+		if s := r.of(f); len(s) > 0 {
 			t.rows = append(t.rows, row{other.name, []phase{{"", s.median()}}})
 		}
 	}

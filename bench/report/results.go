@@ -19,7 +19,7 @@ const figuresFile = "bench/figures.txt"
 // computed from the stored figures, because only figures of the same run may be compared.
 type results struct {
 	guarantees []string // what an acknowledgement means, by system
-	sessions   []string // measurement sessions ("sitting:" in the file): date, machine and load; oldest first
+	sessions   []string // measurement sessions ("sitting:" in the file): time, machine and load; oldest first
 	entries    map[figure]entry
 }
 
@@ -45,7 +45,7 @@ func (r *results) ratio(a, b figure) spread { return r.of(a.over(b)) }
 
 // merge replaces the figures that m has measured, and keeps the others.
 func (r *results) merge(m *samples, now time.Time) {
-	session := fmt.Sprintf("%s: %s; %d cores, %s", now.Format(time.DateOnly), strings.Join(m.machine, ", "), runtime.NumCPU(), runtime.Version())
+	session := fmt.Sprintf("%s: %s; %d cores, %s", now.Format(time.DateTime), strings.Join(m.machine, ", "), runtime.NumCPU(), runtime.Version())
 	if len(m.load) > 0 {
 		session += "; load " + strings.Join(m.load, ", ")
 	}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -62,7 +63,7 @@ var steps = []step{
 	{"new-groups", peersModule, "(ConsumerGroupJoin|ShareGroup)$", "1x"},
 	{"zookeeper", ownModule, "ZooKeeperWatch$", "1x"},
 	{"produce", peersModule, "Produce$/record=1KiB$", "1x"},
-	{"produce-sizes", peersModule, "Produce$/record=(100B|128KiB)$", "1x"},
+	{"produce-sizes", peersModule, "Produce$/record=(100B|16KiB|128KiB)$", "1x"},
 	{"replicated", peersModule, "ProduceReplicated$/record=1KiB", "1x"},
 	{"compressed", ownModule, "ValidateCompressed$", "0.3s"},
 	{"compressed", peersModule, "ProduceCompressed$", "1x"},
@@ -84,8 +85,19 @@ func (s step) folderAndTags() (folder, tags string) {
 	return folder, tags
 }
 
-func sections() (names []string) {
-	for _, s := range steps {
+// measures reports whether the step runs the figure's benchmark. Like -bench, it matches each part of the name on its own.
+func (s step) measures(f figure) bool {
+	parts := strings.Split(f.name, "/")
+	for i, pattern := range strings.Split("^"+s.bench, "/") {
+		if i >= len(parts) || !regexp.MustCompile(pattern).MatchString(parts[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+func sectionsOf(some []step) (names []string) {
+	for _, s := range some {
 		names = addOnce(names, s.section)
 	}
 	return names
@@ -95,7 +107,7 @@ func sections() (names []string) {
 func stepsOfSections(only string) ([]step, error) {
 	names := strings.Fields(strings.ReplaceAll(only, ",", " "))
 	for _, name := range names {
-		if all := sections(); !slices.Contains(all, name) {
+		if all := sectionsOf(steps); !slices.Contains(all, name) {
 			return nil, fmt.Errorf("-only: %q is none of %s%s", name, strings.Join(all, ", "), nearest.Hint(name, all))
 		}
 	}

@@ -8,7 +8,10 @@ import (
 )
 
 // A drawing can be written as SVG.
-type drawing interface{ svg() []byte }
+type drawing interface {
+	svg() []byte
+	figures() []figure // that it shows, if they are measured
+}
 
 const (
 	width, height          = 820, 440

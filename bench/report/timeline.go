@@ -6,7 +6,10 @@ import "fmt"
 type timeline struct {
 	title, subtitle string
 	rows            []row
+	sources         []figure
 }
+
+func (t timeline) figures() []figure { return t.sources }
 
 // A row ends when the client gets its ack. A system whose phases cannot be observed has a single unnamed phase.
 type row struct {
