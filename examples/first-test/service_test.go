@@ -9,6 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/brokersim/brokersim"
@@ -110,4 +111,17 @@ func TestAShopLosesItsRightToWrite(t *testing.T) {
 	require.ErrorIs(t, err, kerr.TopicAuthorizationFailed)
 	t.Log(err)
 	t.Log("stored:", franz.Values(franz.ReadAll(t, c.Operator("audit"), "orders")))
+}
+
+func TestALateResponseDuplicatesAnOrder(t *testing.T) {
+	c := brokertest.Start(t, brokersim.Topic("orders", 1, 3))
+	link := c.Client("shop")
+	shop := franz.Client(t, link, kgo.DefaultProduceTopic("orders"), kgo.DisableIdempotentWrite())
+
+	from, to := []brokersim.End{link.End()}, []brokersim.End{brokersim.AllNodes}
+	held := c.Net().Intercept(from, to, kmsg.Produce.Int16(), brokersim.HoldResponse)
+	shop.Produce(t.Context(), kgo.StringRecord("pizza"), nil)
+	c.Must(brokersim.Committed("orders", 0, 2)) // the client has timed out, and sent it again
+	held.Heal()
+	t.Log("stored:", franz.Values(franz.ReadAll(t, c, "orders")))
 }
