@@ -26,6 +26,7 @@ type coverage struct {
 	exits    bool               // the program has ended in a run without faults
 	diverts  bool               // its last records in a run have missed the first place
 	steps    []string           // of services, at which a fault took place
+	overlap  []string           // the places of a record that is in several, without those for dead letters
 	leftOut  []explore.Schedule // by --runs or --max-time
 }
 
@@ -47,6 +48,9 @@ func (s *search) count(res result) {
 	for _, record := range res.history.Records {
 		for _, place := range record.Results.Places {
 			r.Results[place]++
+		}
+		if places := s.outputs.withoutDeadLetters(record.Results.Places); len(places) > 1 {
+			c.overlap = places
 		}
 	}
 	for _, f := range res.outcome.Injected() {
@@ -98,6 +102,7 @@ func (s *search) checkCoverage() error {
 	if s.knownStalls == r.Runs {
 		return fmt.Errorf("no run has reached its end, so the search has tested nothing: %s", strings.Join(slices.Sorted(maps.Keys(c.excuses)), "; "))
 	}
+	s.doubtPlaces()
 	missed := slices.DeleteFunc(slices.Sorted(maps.Keys(c.injected)), func(key string) bool { return c.injected[key] })
 	if len(missed) > 0 {
 		s.warnf("these faults did not take place, because the program did not send the request in their runs: %s", strings.Join(missed, ", "))
@@ -133,6 +138,7 @@ func (s *search) untried() (lines []string) {
 	add(len(s.instanceNames()) == 1, "several instances, and a rebalance between them: --instances 2")
 	add(!s.BadRecords, "malformed records and tombstones: --bad-records")
 	add(!s.FirstDeployment && s.baseline.history.Member, "a group without committed offsets: --first-deployment")
+	add(!s.All && len(s.outputs.proper) > 1, "a check that each record is in every place: --all")
 	add(s.Expect != traffic.Once, "a check for duplicates: --expect once")
 	add(s.Expect != traffic.InOrder, "a check of the order: --expect in-order")
 	add(!s.RealTimeouts, fmt.Sprintf("faults of brokers and programs that last more than %v: --real-timeouts", longestShortened))
@@ -166,7 +172,7 @@ func (s *search) exercised(took time.Duration) string {
 	r, c := s.report, s.coverage
 	text := fmt.Sprintf("%s passed %s in %v, with faults (%s)", s.Name, wording.Plural(r.Passed, "run"), took.Round(time.Second), listCounts(r.Faults))
 	if s.replay == nil && len(r.Requests) > 0 {
-		text += fmt.Sprintf(" at %d of the %d kinds of request that it sends", len(c.hit), len(r.Requests))
+		text += fmt.Sprintf(" at %d of the %d kinds of request that it sends to Kafka", len(c.hit), len(r.Requests))
 	}
 	if len(c.steps) > 0 {
 		text += ", at the steps " + strings.Join(slices.Sorted(slices.Values(c.steps)), " ")
@@ -177,6 +183,9 @@ func (s *search) exercised(took time.Duration) string {
 	text += fmt.Sprintf("; %s, expected %s in %v", wording.Plural(r.Records, "record"), strings.ReplaceAll(s.Expect, "-", " "), s.outputs)
 	if r.Optional > 0 {
 		text += fmt.Sprintf("; %d of them needed no result", r.Optional)
+		if s.byRequest() {
+			text += ", which includes each request that the program did not accept, as during its start"
+		}
 	}
 	if len(r.Results) > 1 {
 		text += "; results: " + listCounts(r.Results)

@@ -147,6 +147,7 @@ func TestOptions_NameWhatIsWrong(t *testing.T) {
 		`as in "input backlog 300 gaps"`:           func(o *Options) { o.Replay = "input holes" },
 		"rejects the Produce request that":         func(o *Options) { o.Replay = "at 1s: reject-write app" },
 		"--in is missing":                          func(o *Options) { o.Input = "" },
+		"give only its name":                       func(o *Options) { o.Topics = []string{"orders:2:3"} },
 		`"a b" cannot be a topic`:                  func(o *Options) { o.Topics = []string{"a b"} },
 		"give a number from 1 to 16":               func(o *Options) { o.Instances = 0 },
 		`--name "broker" cannot`:                   func(o *Options) { o.Name = "broker" },

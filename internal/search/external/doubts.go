@@ -23,10 +23,6 @@ func (s *search) doubts() (warnings []string) {
 		warnf("no record has a result in %s without faults. If the program rejects every record, its real work is not tested; "+
 			"give it records that it accepts with --record or --samples", first)
 	}
-	if !s.All && !slices.ContainsFunc(records, func(r traffic.Record) bool { return len(r.Results.Places) < 2 }) {
-		warnf("every record has results in several places (%s). One place is enough to pass, so a loss in another goes unnoticed; "+
-			"--all expects each record in all of them", strings.Join(records[0].Results.Places, " and "))
-	}
 	if _, compared := h.Records.Early(); s.Expect == traffic.InOrder && compared == 0 {
 		warnf("the order is not checked, because no two results of records with the same key are in the same partition or file")
 	}
@@ -50,6 +46,24 @@ func (s *search) doubts() (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// doubtPlaces warns if the places are alternatives, but the results of all runs suggest that each should have every record.
+// The first run cannot show that, because it ends as soon as the fastest place has the records.
+func (s *search) doubtPlaces() {
+	if s.All || len(s.outputs.proper) < 2 {
+		return
+	}
+	if places := s.coverage.overlap; len(places) > 0 {
+		s.warnf("a record has results in several places (%s). One place is enough to pass, so a loss in another goes unnoticed; "+
+			"--all expects each record in all of them", strings.Join(places, " and "))
+	}
+	for _, place := range s.outputs.proper[1:] { // doubts covers the first
+		if s.report.Results[place] == 0 {
+			s.warnf("no run had a result in %s. If each record must be there, give --all; if it is for failed records, name it with --dead-letters",
+				describePlaces([]string{place}, ""))
+		}
+	}
 }
 
 // doubtOf says why the faults at a service may miss the program's work, or returns "".

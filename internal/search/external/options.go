@@ -119,6 +119,9 @@ func (o Options) check() error {
 		return errors.New(`--quiet, --stall, --max-time and --start-timeout are times above zero, such as "30s"`)
 	}
 	for _, topic := range o.topics() {
+		if strings.Contains(topic, ":") {
+			return fmt.Errorf("%.80q cannot be a topic: give only its name; --partitions sets the partitions of all topics", topic)
+		}
 		if err := metadata.ValidateTopicName(topic); err != nil {
 			return fmt.Errorf("%.80q cannot be a topic: %w", topic, err)
 		}

@@ -49,6 +49,10 @@ func (o Options) outputs() (outputs, error) {
 	return all, nil
 }
 
+func (o outputs) withoutDeadLetters(places []string) []string {
+	return slices.DeleteFunc(slices.Clone(places), func(place string) bool { return !slices.Contains(o.proper, place) })
+}
+
 func (o *outputs) add(place, input string) error {
 	if name, found := strings.CutPrefix(place, "file:./"); found {
 		place = "file:" + name

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/brokersim/brokersim/internal/base/wording"
 	"github.com/brokersim/brokersim/internal/search/explore"
 	"github.com/brokersim/brokersim/internal/search/mirror"
 )
@@ -136,7 +137,7 @@ func (s *search) run(ctx context.Context) error {
 		s.sayf("%s", warning)
 	}
 	queue := s.schedules()
-	s.sayf("%d further runs, %d side by side", len(queue), min(s.parallel, len(queue)))
+	s.sayf("%s, %d side by side", wording.Plural(len(queue), "further run"), min(s.parallel, len(queue)))
 	for len(queue) > 0 && ctx.Err() == nil {
 		var failed result
 		failed, queue = s.firstFailure(ctx, queue)
