@@ -106,7 +106,7 @@ func (d *diagram) writingStep(e traffic.Event, it string) step {
 	case traffic.WriteRejected, traffic.RejectedElsewhere:
 		return step{From: kafka, To: name, Text: fmt.Sprintf("rejects the write of %s with %s", cmp.Or(e.Record, name), e.Text), Tone: toneIf(!d.again("rejection"))}
 	case traffic.Removed:
-		return step{From: kafka, Text: fmt.Sprintf("loses it from %s-%d", e.Topic, e.Partition), Note: "the new leader has no copy", Tone: explanation.Effect}
+		return step{From: kafka, Text: fmt.Sprintf("loses the write to %s-%d", e.Topic, e.Partition), Note: "the new leader has no copy", Tone: explanation.Effect}
 	case traffic.TransactionEnded:
 		return d.transactionStep(e)
 	case traffic.MarkerStored:

@@ -103,7 +103,9 @@ func (q *inquiry) explainLack(r *record, commit traffic.Event, t target) *findin
 	name, end := commit.Program(), q.ends.EndOf(commit.Process)
 	attempt := r.traces.By(commit.Process).Where(func(e traffic.Event) bool { return targetOf(e) == t }).Last()
 	first := r.fetches.Effective().First()
-	diverted := r.traces.By(commit.Process).Of(workKinds...).Where(func(e traffic.Event) bool { return !slices.Contains(q.usual[q.readerOf(commit)], targetOf(e)) })
+	work := r.traces.By(commit.Process).Of(workKinds...)
+	undisturbed := len(q.faults.After(r.fetches.By(commit.Process).Last()).Before(commit)) == 0
+	diverted := work.Where(func(e traffic.Event) bool { return !slices.Contains(q.usual[q.readerOf(commit)], targetOf(e)) })
 	interrupted := end != "" && !attempt.Happened() && len(diverted) == 0
 	f := &finding{kind: traffic.Lost, headline: fmt.Sprintf("%s committed %s, although it never reached %s", name, r.name(), t.name)}
 	if attempt.Error != "" {
@@ -135,7 +137,9 @@ func (q *inquiry) explainLack(r *record, commit traffic.Event, t target) *findin
 		return nil
 	case len(diverted) > 0:
 		f.headline = fmt.Sprintf("%s %v and committed %s, which never reached %s", name, targetOf(diverted[0]), r.name(), t.name)
-	case first.Process != commit.Process && q.ends.EndOf(first.Process) != "" && end == "":
+	case work.First().Order > commit.Order:
+		f.cause = earlyCommit(commit)
+	case first.Process != commit.Process && q.ends.EndOf(first.Process) != "" && end == "" && undisturbed:
 		f.cause = "a later process got the record again, and committed it without that work. " +
 			"If the program marks work as done before it is, mark it only afterwards"
 	case end == "" && len(q.faults.Before(commit)) > 0:

@@ -99,6 +99,8 @@ func TestFind_NamesOnlyACauseThatTheHistorySupports(t *testing.T) {
 		{"fetch call commit crash early", "order 4 has no bill", "partial", "commit comes before the write"},
 		{"fetch call rejected commit", "order 4 has no bill", "partial", "INVALID_RECORD"},
 		{"fetch crash fetch commit", "order 4 is missing", "lost", "marks work as done"},
+		{"fetch crash fetch call reset commit", "order 4 is missing", "partial", "an error that it ignores"},
+		{"fetch pause commit call", "order 4 is missing", "partial", "commit comes before the work"},
 		{"fetch commit", "the total is wrong", "unknown", ""},
 		{"fetch commit", "order 4 is missing", "lost", ""},
 		{"fetch call write commit crash", "order 4 is missing", "unknown", ""},
