@@ -412,7 +412,7 @@ func onGroup(group string, check func(Snapshot, GroupState) (bool, string)) Cond
 	return func(s Snapshot) (bool, string) {
 		g, ok := s.Group(group)
 		if !ok {
-			return false, fmt.Sprintf("group %s to exist%s", group, s.groupHint(group))
+			return false, fmt.Sprintf("group %s to exist%s", group, cmp.Or(s.groupHint(group), s.otherGroups()))
 		}
 		return check(s, g)
 	}

@@ -137,7 +137,7 @@ func TestGroupConditions(t *testing.T) {
 		"rebalancing":                       {GroupStable("billing", 2), func(s *Snapshot) { s.Groups[0].State = "PreparingRebalance" }, "group billing to be Stable with 2 members: it is PreparingRebalance with 2"},
 		"stable with an unowned partition":  {GroupStable("billing", 2), func(s *Snapshot) { s.Groups[0].Members[1].Owns = nil }, "a member of group billing to own orders-1: it is unassigned in generation 4"},
 		"members that are not consumers":    {GroupStable("billing", 2), func(s *Snapshot) { s.Groups[0].Members = []GroupMember{{ID: "x"}, {ID: "y"}} }, ""},
-		"no such group":                     {cond: GroupStable("bills", 1), why: "group bills to exist"},
+		"no such group":                     {cond: GroupStable("bills", 1), why: `group bills to exist; the cluster has only "billing", "lost", "simple"`},
 		"empty":                             {cond: GroupEmpty("simple")},
 		"not empty":                         {cond: GroupEmpty("billing"), why: "group billing to be Empty: it is Stable with 2 members"},
 		"gone":                              {cond: GroupGone("bills")},

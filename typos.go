@@ -3,6 +3,8 @@ package brokersim
 import (
 	"fmt"
 	"slices"
+	"strconv"
+	"strings"
 	"sync/atomic"
 
 	"github.com/brokersim/brokersim/internal/base/nearest"
@@ -38,6 +40,15 @@ func (s Snapshot) topicHint(topic string) string {
 
 func (s Snapshot) groupHint(id string) string {
 	return s.flagTypo(nearest.Hint(id, mapSlice(s.Groups, func(g GroupState) string { return g.ID })))
+}
+
+// otherGroups names the cluster's groups if they are few. It flags no typo, because the missing group may still come.
+func (s Snapshot) otherGroups() string {
+	const few = 3
+	if len(s.Groups) == 0 || len(s.Groups) > few {
+		return ""
+	}
+	return "; the cluster has only " + strings.Join(mapSlice(s.Groups, func(g GroupState) string { return strconv.Quote(g.ID) }), ", ")
 }
 
 func (s Snapshot) transactionHint(id string) string {
