@@ -83,6 +83,9 @@ func Explore(t *testing.T, story func(*Run), opts ...ExploreOption) {
 		t.Fatal(result.Mistake())
 	default:
 		reportPass(t, result, search.Runs, time.Since(began))
+		if !search.Rejections {
+			t.Log("not tried: writes and commits that a broker rejects; pass brokertest.Rejections() to Explore")
+		}
 	}
 }
 

@@ -63,7 +63,7 @@ var searches = map[string]struct {
 	"a bug, in parallel": {test: func(t *testing.T) { Explore(t, bank, Parallel(), Only("crash")) }, env: "GOMAXPROCS=4",
 		want: `^ *explore_test.go:\d+: lost transfers`},
 	"no bug": {test: func(t *testing.T) { Explore(t, bank, Runs(3), Without("crash")) }, args: []string{"-test.v"}, env: "BROKERSIM_RUNS=7", passes: true,
-		want: `^ *explore_test.go:\d+: 7 runs passed in \S+, with \d+ faults: [1-9]\d* in programs, \d+ in brokers, \d+ in the coordinator\n.*warning: in no run did bank connect.*\n--- PASS`},
+		want: `^ *explore_test.go:\d+: 7 runs passed in \S+, with \d+ faults: [1-9]\d* in programs, \d+ in brokers, \d+ in the coordinator\n.*warning: in no run did bank connect.*\n.*not tried: .*Rejections.*\n--- PASS`},
 	"progress": {test: func(t *testing.T) { progressInterval = 0; Explore(t, bank, Runs(2), Only("pause")) }, passes: true,
 		want: `1 of 2 runs have passed, with \d faults?\n.*2 of 2 runs have passed`},
 	"the deadline": {test: func(t *testing.T) { Explore(t, bank, Runs(1e9), Only("pause")) }, args: []string{"-test.timeout=10s"}, passes: true,
@@ -129,6 +129,19 @@ var searches = map[string]struct {
 			})
 		}, "")
 	}, want: `the run has made no progress.*virtual time stands still, because a loop never waits: "cook sends \w+"`},
+
+	"a loop of requests that lasts as long as a fault": {test: func(t *testing.T) {
+		Replay(t, func(r *Run) {
+			c := r.Start(small()...)
+			<-r.Go("cook", func(ctx context.Context, p *Program) error {
+				cl := franz.Client(r, p)
+				for busy := true; busy; busy = len(c.Snapshot().Faults) > 0 {
+					_ = cl.Ping(ctx)
+				}
+				return nil
+			})
+		}, "when cook sends Metadata #1: slow-disk broker-1 for 5ms")
+	}, passes: true, want: `^PASS\n`},
 
 	"a loop that ignores the end of the story": {test: func(t *testing.T) {
 		watchdogInterval = 100 * time.Millisecond

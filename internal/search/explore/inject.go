@@ -97,7 +97,7 @@ func (i *Injection) HoldFault(f *brokersim.Fault) error {
 // connection of a message.
 func (r *Run) reach(p Point, on *conn) {
 	r.mu.Lock()
-	r.busy.add(p)
+	delay := r.busy.add(p)
 	if !r.calm {
 		r.outcome.Survey.add(p, time.Since(r.began))
 	}
@@ -113,6 +113,9 @@ func (r *Run) reach(p Point, on *conn) {
 		if f.N == n && f.Point == p {
 			r.inject(index, on)
 		}
+	}
+	if delay > 0 {
+		r.delayLoop(p, delay)
 	}
 }
 
