@@ -110,7 +110,7 @@ func AppendRequest(dst []byte, h Header, req kmsg.Request) []byte {
 	if req.IsFlexible() {
 		dst = append(dst, 0)
 	}
-	return setFrameLength(req.AppendTo(dst), start)
+	return setFrameLength(appendBody(dst, req), start)
 }
 
 // AppendResponse appends a whole frame, length included: the header, and resp in the version that
@@ -123,7 +123,16 @@ func AppendResponse(dst []byte, correlationID int32, resp kmsg.Response) []byte 
 			return setFrameLength(b, start)
 		}
 	}
-	return setFrameLength(resp.AppendTo(dst), start)
+	return setFrameLength(appendBody(dst, resp), start)
+}
+
+// appendBody appends a message to its header. kmsg 1.15.3 returns nil for a message with a string of
+// more than 32,767 bytes. The frame then has no body, so its receiver rejects it, as it would reject the string.
+func appendBody(header []byte, message interface{ AppendTo(dst []byte) []byte }) []byte {
+	if frame := message.AppendTo(header); frame != nil {
+		return frame
+	}
+	return header
 }
 
 // beginResponse appends the header of a response, after room for the length of the frame.

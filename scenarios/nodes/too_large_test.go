@@ -1,7 +1,9 @@
 package nodes
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"net"
 	"strings"
@@ -16,6 +18,16 @@ import (
 	"github.com/brokersim/brokersim/internal/dev/clustertest"
 	"github.com/brokersim/brokersim/wire"
 )
+
+// tooLong is a name that withLongNames replaces with one of 32,768 bytes, which not every release of kmsg encodes.
+const tooLong = "too-long"
+
+type withLongNames struct{ kmsg.Request }
+
+func (r withLongNames) AppendTo(dst []byte) []byte {
+	compact := func(s string) []byte { return append(binary.AppendUvarint(nil, uint64(len(s)+1)), s...) }
+	return append(dst, bytes.ReplaceAll(r.Request.AppendTo(nil), compact(tooLong+"0"), compact(strings.Repeat("x", 1<<15)))...)
+}
 
 // A request that is too large for the protocol or for the metadata log reaches no coordinator node. The client gets an
 // error, and one event names each limit.
@@ -36,14 +48,14 @@ func TestRequestsThatAreTooLarge(t *testing.T) {
 					Configs: []kmsg.CreateTopicsRequestTopicConfig{{Name: "segment.ms", Value: &value}},
 				})
 			}
-			resp, err := cl.Do(t.Context(), req)
+			resp, err := cl.Do(t.Context(), withLongNames{req})
 			if err != nil {
 				return nil, err
 			}
 			return resp.(*kmsg.CreateTopicsResponse), nil
 		}
 		before := c.Snapshot().Offset
-		_, err := create(7, 1, strings.Repeat("x", 1<<15), "1")
+		_, err := create(7, 1, tooLong, "1")
 		require.Error(t, err, "the connection ends, as in Kafka")
 		for range 3 {
 			resp, err := create(7, 300, "orders", strings.Repeat("0", 30_000))
