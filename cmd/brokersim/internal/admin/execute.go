@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -97,6 +97,9 @@ func rejectUnknownSubcommands(cmd *cobra.Command) {
 	}
 }
 
+// numberOrSwitch matches the types of such flags. Their errors differ between the releases of pflag.
+var numberOrSwitch = regexp.MustCompile(`^(u?int|float|bool)`)
+
 func flagError(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
 	if strings.Contains(cmd.Use, "PASSWORD") && (ok || errors.As(err, new(*pflag.InvalidSyntaxError))) { // err quotes the argument
@@ -108,7 +111,7 @@ func flagError(cmd *cobra.Command, err error) error {
 			if f.Value.Type() == "duration" {
 				return fmt.Errorf("--%s %.40q: want a duration with a unit, such as 30s", f.Name, bad.GetValue())
 			}
-			if errors.As(err, new(*strconv.NumError)) {
+			if numberOrSwitch.MatchString(f.Value.Type()) {
 				return fmt.Errorf("--%s cannot be %.40q; its help says %q", f.Name, bad.GetValue(), f.Usage)
 			}
 		}
