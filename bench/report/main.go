@@ -72,12 +72,15 @@ func report(runs int, only, from, raw string) error {
 		text, failed = measure(runs, chosen)
 		raw = cmp.Or(raw, lastOutputFile)
 	}
-	if raw != "" {
+	if raw != "" && len(text) > 0 {
 		failed = errors.Join(failed, os.WriteFile(raw, text, 0o644))
 	}
 	measured, err := parse(bytes.NewReader(text))
 	if err != nil {
 		return err
+	}
+	if from != "" && len(measured.figures) == 0 {
+		return fmt.Errorf("%s has no figure; -from reads the output of go test -bench", from)
 	}
 	r.merge(measured, time.Now())
 	if err := r.checkSessions(sets); err != nil {

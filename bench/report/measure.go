@@ -42,6 +42,7 @@ func measure(runs int, chosen []step) ([]byte, error) {
 	var out bytes.Buffer
 	failed := 0
 	began := time.Now()
+	fmt.Fprintf(&out, "began: %s\n", began.Format(time.DateTime))
 	do := func(s step, what string, args ...string) {
 		fmt.Fprintf(os.Stderr, "%8v  %s: %s\n", time.Since(began).Round(time.Second), what, s.section)
 		from := out.Len()
@@ -66,6 +67,7 @@ func measure(runs int, chosen []step) ([]byte, error) {
 	if info, err := os.ReadFile("/proc/cpuinfo"); err == nil {
 		out.WriteString(familyLine(info))
 	}
+	fmt.Fprintf(&out, "ended: %s\n", time.Now().Format(time.DateTime))
 	if failed > 0 {
 		return out.Bytes(), fmt.Errorf("%d steps failed: what was not measured keeps its earlier figure", failed)
 	}

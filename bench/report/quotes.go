@@ -55,7 +55,7 @@ var quotes = withTableQuotes(map[string]quote{
 	"ack":                {figure{acks + rf3, "p50-us"}, micros},
 	"ack-disk":           {figure{acksDisk + rf3, "p50-us"}, micros},
 	"ack-disk-p99":       {figure{acksDisk + rf3, "p99-us"}, micros},
-	"ack-kfake":          ratioQuote("p50-us", acks, rf3, "kfake"),
+	"ack-kfake":          {figure{"AckInTurns/system=" + rf3, "x-kfake"}, withUnit("times")},
 	"ack-nats":           ratioQuote("p50-us", acks, rf3, "nats-r3"),
 	"ack-disk-nats":      ratioQuote("p50-us", acksDisk, rf3, "nats-r3"),
 	"ack-disk-kafka":     ratioQuote("p99-us", acksDisk, rf3, "kafka-rf3"),

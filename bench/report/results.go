@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -45,7 +46,8 @@ func (r *results) ratio(a, b figure) spread { return r.of(a.over(b)) }
 
 // merge replaces the figures that m has measured, and keeps the others.
 func (r *results) merge(m *samples, now time.Time) {
-	session := fmt.Sprintf("%s: %s; %d cores, %s", now.Format(time.DateTime), strings.Join(m.machine, ", "), runtime.NumCPU(), runtime.Version())
+	began := cmp.Or(m.began, now.Format(time.DateTime+".000"))
+	session := fmt.Sprintf("%s: %s; %d cores, %s", began, strings.Join(m.machine, ", "), runtime.NumCPU(), runtime.Version())
 	if len(m.load) > 0 {
 		session += "; load " + strings.Join(m.load, ", ")
 	}

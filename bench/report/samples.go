@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"errors"
 	"io"
 	"regexp"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 // samples are the figures of several runs, by the benchmark's name and then by the unit.
 type samples struct {
+	began      string   // the time of the measurement, if this command has made it
 	machine    []string // goos, goarch, cpu
 	load       []string // load averages before each run
 	guarantees []string // what an acknowledgement means, by system
@@ -26,9 +28,12 @@ type sample struct {
 // line matches "BenchmarkName-2 10 123 ns/op 45 MB/s", in which the suffix is GOMAXPROCS.
 var line = regexp.MustCompile(`^Benchmark(\S+?)(?:-\d+)?\s+\d+\s+(\S.*)$`)
 
+var errSeveralMeasurements = errors.New("the file joins several measurements; give each to -from by itself")
+
 // parse reads what go test -bench printed.
 func parse(r io.Reader) (*samples, error) {
 	got, run := &samples{figures: map[string]map[string][]sample{}}, 0
+	ended := false
 	lines := bufio.NewScanner(r)
 	lines.Buffer(nil, 1<<20)
 	for lines.Scan() {
@@ -37,6 +42,13 @@ func parse(r io.Reader) (*samples, error) {
 		switch key {
 		case "goos", "goarch", "cpu":
 			got.machine = addOnce(got.machine, value)
+		case "began":
+			if got.began != "" || len(got.figures) > 0 {
+				return nil, errSeveralMeasurements
+			}
+			got.began = value
+		case "ended":
+			ended = true
 		case "run":
 			run, _ = strconv.Atoi(value)
 		case "load":
@@ -47,6 +59,9 @@ func parse(r io.Reader) (*samples, error) {
 		m := line.FindStringSubmatch(text)
 		if m == nil {
 			continue
+		}
+		if ended {
+			return nil, errSeveralMeasurements
 		}
 		fields := strings.Fields(m[2])
 		for i := 0; i+1 < len(fields); i += 2 {

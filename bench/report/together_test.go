@@ -3,6 +3,7 @@ package main
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 	"testing/fstest"
 	"time"
@@ -82,6 +83,17 @@ func TestReport_WritesNothingThatWouldMix(t *testing.T) {
 	require.Equal(t, before, after)
 	require.NoFileExists(t, "bench/plots/latency.svg")
 
+	require.ErrorContains(t, report(5, "", "README.md", ""), "has no figure")
+	require.NoError(t, report(0, "", "", "whole.txt"), "-raw must not empty the file")
 	require.NoError(t, report(5, "", "whole.txt", ""))
 	require.FileExists(t, "bench/plots/latency.svg")
+}
+
+func TestParse_RejectsJoinedMeasurements(t *testing.T) {
+	const one = "began: 2026-01-01 10:00:00\n" + threeRuns + "ended: 2026-01-01 11:00:00\n"
+	require.Equal(t, "2026-01-01 10:00:00", sampled(t, one).began)
+	for _, joined := range []string{one + one, one + threeRuns, threeRuns + one} {
+		_, err := parse(strings.NewReader(joined))
+		require.ErrorIs(t, err, errSeveralMeasurements)
+	}
 }
