@@ -131,17 +131,20 @@ var searches = map[string]struct {
 	}, want: `the run has made no progress.*virtual time stands still, because a loop never waits: "cook sends \w+"`},
 
 	"a loop of requests that lasts as long as a fault": {test: func(t *testing.T) {
-		Replay(t, func(r *Run) {
+		Explore(t, func(r *Run) {
 			c := r.Start(small()...)
 			<-r.Go("cook", func(ctx context.Context, p *Program) error {
 				cl := franz.Client(r, p)
-				for busy := true; busy; busy = len(c.Snapshot().Faults) > 0 {
-					_ = cl.Ping(ctx)
+				for range 10 {
+					for busy := true; busy; busy = len(c.Snapshot().Faults) > 0 {
+						_ = cl.Ping(ctx)
+					}
+					time.Sleep(time.Millisecond)
 				}
 				return nil
 			})
-		}, "when cook sends Metadata #1: slow-disk broker-1 for 5ms")
-	}, passes: true, want: `^PASS\n`},
+		}, Runs(1), Only("slow-disk"))
+	}, passes: true, want: `warning: cook has sent requests without waiting`},
 
 	"a loop that ignores the end of the story": {test: func(t *testing.T) {
 		watchdogInterval = 100 * time.Millisecond

@@ -1,8 +1,8 @@
 package explore
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/brokersim/brokersim/internal/base/clock"
@@ -11,10 +11,12 @@ import (
 // minBusyCount is how many requests at one instant of virtual time indicate a loop that never waits.
 const minBusyCount = 1000
 
-// The first and the longest delay that a run adds to such a loop. Each delay is twice the previous one.
 const (
-	minBusyDelay = 10 * time.Millisecond
+	minBusyDelay = 10 * time.Millisecond // it doubles while the loop goes on
 	maxBusyDelay = time.Second
+
+	// busyRecovery is how long after the end of a fault a program may still retry without waiting.
+	busyRecovery = time.Minute
 )
 
 // A requestCounter counts the requests that programs have sent since virtual time last moved.
@@ -22,13 +24,15 @@ type requestCounter struct {
 	at     time.Time
 	count  int
 	newest Point
-	delay  time.Duration // of the newest loop
+
+	delay   time.Duration // the newest one
+	resumes time.Time     // when that delay ends
 }
 
 // add counts a point. If it is a request of a loop that never waits, add returns a delay for it.
-func (b *requestCounter) add(p Point) time.Duration {
-	if now := time.Now(); !now.Equal(b.at) {
-		*b = requestCounter{at: now, delay: b.delay}
+func (b *requestCounter) add(p Point, now time.Time) time.Duration {
+	if !now.Equal(b.at) {
+		b.at, b.count = now, 0
 	}
 	if p.Verb != sends && p.Verb != calls {
 		return 0
@@ -38,19 +42,37 @@ func (b *requestCounter) add(p Point) time.Duration {
 		return 0
 	}
 	if b.count == minBusyCount {
+		if now.After(b.resumes) {
+			b.delay = 0
+		}
 		b.delay = min(max(2*b.delay, minBusyDelay), maxBusyDelay)
+		b.resumes = now.Add(b.delay)
 	}
 	return b.delay
 }
 
-// delayLoop lets virtual time pass in a run that has had a fault. A correct program may retry without a backoff, as sarama's
-// group consumer does. Its requests take no time here, so the fault would never end.
+// excusesLoop reports whether a fault is in force at this time of the run, or has ended shortly before.
+func excusesLoop(faults []Fault, results []FaultResult, now time.Duration) bool {
+	for i, result := range results {
+		if result.Injected && now < result.At+faults[i].For+busyRecovery {
+			return true
+		}
+	}
+	return false
+}
+
+// delayLoop lets virtual time pass during a fault. A correct program may retry without a backoff, as sarama's group consumer
+// does. Its requests take no time here, so the fault would never end.
 func (r *Run) delayLoop(p Point, delay time.Duration) {
 	r.mu.Lock()
-	hadFault := slices.ContainsFunc(r.outcome.Faults, func(f FaultResult) bool { return f.Injected })
+	excused := excusesLoop(r.schedule.Faults, r.outcome.Faults, time.Since(r.began))
+	text := fmt.Sprintf("%s has sent requests without waiting, so the search has delayed them; if those are retries, add a backoff", p.Actor)
+	if excused {
+		r.outcome.Delayed = cmp.Or(r.outcome.Delayed, text)
+	}
 	r.mu.Unlock()
-	if hadFault {
-		r.Hintf("a request of %s was delayed, because the programs had sent %d requests without waiting", p.Actor, minBusyCount)
+	if excused {
+		r.Hintf("%s", text)
 		_ = clock.Sleep(r.life, delay)
 	}
 }

@@ -97,7 +97,7 @@ func (i *Injection) HoldFault(f *brokersim.Fault) error {
 // connection of a message.
 func (r *Run) reach(p Point, on *conn) {
 	r.mu.Lock()
-	delay := r.busy.add(p)
+	delay := r.busy.add(p, time.Now())
 	if !r.calm {
 		r.outcome.Survey.add(p, time.Since(r.began))
 	}

@@ -29,6 +29,7 @@ type Outcome struct {
 
 	Hints    []string        // what may have caused a failure, with the remedy
 	Programs []ProgramReport // only if the run has failed
+	Delayed  string          // says whose loop of requests the run has delayed first
 	Panic    string          // the newest panic of the runtime that has ended a process of a Command
 
 	// Explanation is nil unless the run has repeated a failed story with a history.

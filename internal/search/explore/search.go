@@ -47,9 +47,10 @@ type Result struct {
 
 // Totals count the runs with faults that have passed.
 type Totals struct {
-	Runs     int
-	Injected [3]int         // faults that took place, by the Class of their target
-	reached  map[Point]bool // the messages that occurred before Calm in any run, and one point without an object for all effects
+	Runs         int
+	Injected     [3]int         // faults that took place, by the Class of their target
+	reached      map[Point]bool // the messages that occurred before Calm in any run, and one point without an object for all effects
+	firstDelayed Outcome        // the first run that has delayed a loop of requests
 
 	Panics     int     // runs in which a panic of the runtime has ended a process of a Command
 	FirstPanic Outcome // the first of them
@@ -150,8 +151,12 @@ func (t *Totals) add(o Outcome) {
 }
 
 func (t *Totals) note(o Outcome) {
+	if o.Delayed != "" && t.firstDelayed.Delayed == "" {
+		t.firstDelayed = o
+	}
 	if o.Panic != "" {
-		if t.Panics++; t.Panics == 1 {
+		t.Panics++
+		if t.Panics == 1 {
 			t.FirstPanic = o
 		}
 	}
@@ -186,6 +191,9 @@ func (r Result) Warnings() (warnings []string) {
 		if lack := r.lackOf(name); lack != "" && !slices.Contains(survey.Spared, name) {
 			warnings = append(warnings, fmt.Sprintf("in no run did %s %s", name, lack))
 		}
+	}
+	if o := r.firstDelayed; o.Delayed != "" {
+		warnings = append(warnings, o.Delayed+". That happened first under this schedule:\n\t"+strings.ReplaceAll(o.Schedule.String(), "\n", "\n\t"))
 	}
 	if r.Panics > 0 {
 		warnings = append(warnings, fmt.Sprintf("%s and started again. A program panicked in %d of the runs, first under this schedule:\n\t%s",

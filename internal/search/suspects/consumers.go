@@ -104,7 +104,7 @@ func (q *inquiry) explainLack(r *record, commit traffic.Event, t target) *findin
 	attempt := r.traces.By(commit.Process).Where(func(e traffic.Event) bool { return targetOf(e) == t }).Last()
 	first := r.fetches.Effective().First()
 	work := r.traces.By(commit.Process).Of(workKinds...)
-	undisturbed := len(q.faults.After(r.fetches.By(commit.Process).Last()).Before(commit)) == 0
+	undisturbed := len(work) == 0 || len(q.faults.After(r.fetches.By(commit.Process).Last()).Before(commit)) == 0
 	diverted := work.Where(func(e traffic.Event) bool { return !slices.Contains(q.usual[q.readerOf(commit)], targetOf(e)) })
 	interrupted := end != "" && !attempt.Happened() && len(diverted) == 0
 	f := &finding{kind: traffic.Lost, headline: fmt.Sprintf("%s committed %s, although it never reached %s", name, r.name(), t.name)}

@@ -100,6 +100,7 @@ func TestFind_NamesOnlyACauseThatTheHistorySupports(t *testing.T) {
 		{"fetch call rejected commit", "order 4 has no bill", "partial", "INVALID_RECORD"},
 		{"fetch crash fetch commit", "order 4 is missing", "lost", "marks work as done"},
 		{"fetch crash fetch call reset commit", "order 4 is missing", "partial", "an error that it ignores"},
+		{"fetch crash fetch slow-disk commit", "order 4 is missing", "lost", "marks work as done"},
 		{"fetch pause commit call", "order 4 is missing", "partial", "commit comes before the work"},
 		{"fetch commit", "the total is wrong", "unknown", ""},
 		{"fetch commit", "order 4 is missing", "lost", ""},
