@@ -81,6 +81,7 @@ func newGroupScenario(t *testing.T, opts ...brokersim.Option) *groupScenario {
 	require.NoError(t, s.next.Start())
 	c.Must(brokersim.LedBy(metadata.OffsetsTopic, 0, s.home.ID()))
 	c.Must(brokersim.FullISR())
+	time.Sleep(time.Second) // the group coordinator loads its groups only when the followers have fetched its first record
 	return s
 }
 
