@@ -187,7 +187,8 @@ func mixedGroups() []Case {
 	}
 	sticky, garbled := version(3, classicJoin(g, "")), version(3, classicJoin(g, ""))
 	sticky.Protocols[0].Name, garbled.Protocols[0].Metadata = "sticky", []byte{0}
-	n, s := consumer{"848-newcomer", "z"}, consumer{"848-replaced", "z"}
+	// A classic member of a consumer group gets a random id in base64, which may begin with z.
+	n, s := consumer{"848-newcomer", "~"}, consumer{"848-replaced", "z"}
 	static := classicJoin(s.group, "")
 	static.InstanceID = new("one")
 	return []Case{
