@@ -58,7 +58,9 @@ func TestASearch_LeavesTheUsersFilesAsTheyWere(t *testing.T) {
 		"--setup", setup, "--out", "file:{dir}/../out.log", "--check", "test -s ../check.db && echo changed >../check.db",
 		"--", "sh", "-c", program, self, "../shop.db", "--db=../flag.db", top+"/billing/absolute")
 	s.Dir, s.Env = top+"/billing", append(s.Env, "STATE="+top+"/billing/variable")
-	require.Empty(t, s.report(t, "passed").Warnings)
+	warnings := s.report(t, "passed").Warnings
+	require.Len(t, warnings, 1)
+	require.Contains(t, warnings[0], "no run had a result in the output of --check") // it prints no token
 }
 
 func TestASearch_LeavesTheRepositoryOfAWorktreeAsItWas(t *testing.T) {
