@@ -20,7 +20,7 @@ A row without a target is only a comparison, for example because the baseline it
 [Optimizations and limits](../docs/optimizations.md#limits) explains the missed targets.
 
 Each figure comes from the last of these measurement sessions that included it. The load is the load average before each run,
-including the report's own work. Apache Kafka's three processes alone raise it above the number of cores.
+including the report's own work. It exceeds the number of cores after runs that include Apache Kafka.
 
 `, "`")
 	for i, session := range r.sessions {

@@ -20,7 +20,7 @@ const figuresFile = "bench/figures.txt"
 // computed from the stored figures, because only figures of the same run may be compared.
 type results struct {
 	guarantees []string // what an acknowledgement means, by system
-	sessions   []string // measurement sessions ("sitting:" in the file): time, machine and load; oldest first
+	sessions   []string // the time, machine and load of each measurement session, oldest first
 	entries    map[figure]entry
 }
 

@@ -97,7 +97,7 @@ func rejectUnknownSubcommands(cmd *cobra.Command) {
 	}
 }
 
-// numberOrSwitch matches the types of such flags. Their errors differ between the releases of pflag.
+// numberOrSwitch matches pflag's names of numeric and boolean types. The errors of those flags differ between the releases of pflag.
 var numberOrSwitch = regexp.MustCompile(`^(u?int|float|bool)`)
 
 func flagError(cmd *cobra.Command, err error) error {
