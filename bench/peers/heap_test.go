@@ -14,7 +14,7 @@ import (
 
 // A heap is the state of the process's memory when a load starts. The first access to a new page causes a page fault,
 // which costs several times as much as the write and can dominate the result. So new and used heaps are measured
-// separately.
+// separately. A load must fit into the touched pages, or its result depends on the benchmarks that ran before it.
 type heap string
 
 const (

@@ -27,7 +27,7 @@ func BenchmarkShareGroup(b *testing.B) {
 			opts = append(opts, kgo.ShareMaxRecords(2000))
 		}
 		b.Run("group="+kind, func(b *testing.B) {
-			smallHeap.runEach(b, []system{brokersimSystem(3, "memory"), kfakeInMemory()}, workers, func(b *testing.B, c cluster) {
+			usedHeap.runEach(b, []system{brokersimSystem(3, "memory"), kfakeInMemory()}, workers, func(b *testing.B, c cluster) {
 				s := c.(*kafkaAPICluster)
 				fillEvenly(b, s)
 				groups, cpu := 0, time.Duration(0)

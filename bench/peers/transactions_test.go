@@ -33,10 +33,10 @@ func BenchmarkTransactions(b *testing.B) {
 	}{{"record=100B", 100}, {"record=1KiB", 1 << 10}} {
 		measure := func(b *testing.B, c cluster) { transactions(b, c.(*kafkaAPICluster), payload(record.size)) }
 		b.Run(record.name+"/on=memory", func(b *testing.B) {
-			smallHeap.runEach(b, []system{kfakeInMemory(), brokersimSystem(3, "memory")}, 1, measure)
+			usedHeap.runEach(b, []system{kfakeInMemory(), brokersimSystem(3, "memory")}, 1, measure)
 		})
 		b.Run(record.name+"/on=disk", func(b *testing.B) {
-			smallHeap.runEach(b, []system{kfakeOnDisk(), brokersimSystem(3, "disk"), kafka()}, 1, measure)
+			usedHeap.runEach(b, []system{kfakeOnDisk(), brokersimSystem(3, "disk"), kafka()}, 1, measure)
 		})
 	}
 }
